@@ -42,6 +42,7 @@ import org.trestle.operations.backup.schedule.BackupScheduleCapability;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.cluster.ClusterCommands;
+import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationCapability;
 import org.trestle.operations.diagnostics.doctor.Doctor;
@@ -104,6 +105,7 @@ public final class Capabilities {
                     ClusterCommands::definitions,
                     (node, core) ->
                             new ClusterCommands(node.cluster(), core.membership, core.pkiFiles, core.services.xmpp)),
+            commands(MachineCommands::definitions, (node, core) -> core.machineCommands()),
 
             // Accounts, rooms and the settings of the XMPP features.
             commands(

@@ -25,6 +25,8 @@ import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.certificates.usage.LocalCertificateUses;
 import org.trestle.operations.cluster.ClusterConfig;
+import org.trestle.operations.cluster.MachineCommands;
+import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.probe.ProbeCommands;
 import org.trestle.operations.diagnostics.support.KnownSecrets;
@@ -218,6 +220,13 @@ final class NodeCore {
     Subsystem pubSubCommands() {
         return new PubSubCommands(
                 cluster, new StoreBackedPubSubAdministration(cluster, runtime.store, timers, services.queryExecutor));
+    }
+
+    MachineCommands machineCommands() {
+        return new MachineCommands(
+                cluster,
+                cluster,
+                address -> NodeAddressUpdater.adopt(options.node().node(), runtime.network, address));
     }
 
     Subsystem siteCommands() {

@@ -171,6 +171,11 @@ final class DialoguesTest {
             case "edges in both sites, and the only bridge and two files in the west" -> node.sites.addServices();
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
+            case "the two other nodes were restored and have served" -> node.machines.restoreOthers();
+            case "both sites have taken over" -> node.machines.takeOverTwice(node.sites);
+            case "a clone of the second node runs" -> node.machines.cloneSecond();
+            case "this node is a clone" -> node.machines.becomeClone();
+            case "all addresses have changed" -> node.machines.moveAll();
             case "three nodes up" -> node.status = TestClusterStatuses.allUp(FakeNode.SELF);
             case "follower" ->
                 node.status =

@@ -87,6 +87,7 @@ import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.acme.FakeAcme;
 import org.trestle.operations.certificates.usage.FakeCertificateUses;
 import org.trestle.operations.cluster.ClusterCommands;
+import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
@@ -193,6 +194,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     final List<Alarm> remoteAlarms = new ArrayList<>();
 
     final List<DiagnosticFinding> hostFindings = new ArrayList<>();
+    final FakeMachines machines = new FakeMachines(this);
     final FakeSites sites = new FakeSites(this);
     final AlarmTracker alarms = new AlarmTracker(
             List.of(
@@ -469,6 +471,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new JournalCommands(FakeJournal.of(data, cluster(), new FrozenTimers())));
         fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
         fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this));
+        fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));
         fakes.addCommands(
                 UserCommands.definitions(), new UserCommands(cluster(), accounts, settings(), store::storedDataOf));
         GroupSyncTask groupSync = new GroupSyncTask(

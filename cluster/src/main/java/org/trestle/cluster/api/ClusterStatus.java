@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param notice a message to the operator about this node (it was removed, is still joining, or its disk has
  *     stalled), or null
  * @param state the memory usage of the replicated state, or null if the node currently has no state
+ * @param fork the two histories, or null if this node knows only one
+ * @param clones the running clones of members, including this node if it is one
  */
 public record ClusterStatus(
         NodeId self,
@@ -29,7 +31,9 @@ public record ClusterStatus(
         long commitIndex,
         List<Peer> peers,
         @Nullable String notice,
-        @Nullable ReplicatedStateMemoryUsage state) {
+        @Nullable ReplicatedStateMemoryUsage state,
+        @Nullable HistoryFork fork,
+        List<Clone> clones) {
 
     /** Returns whether a witness is the leader, which it is only until another member has its log. */
     public boolean isLedByWitness() {
@@ -88,6 +92,64 @@ public record ClusterStatus(
 
     public ClusterStatus {
         peers = List.copyOf(peers);
+        clones = List.copyOf(clones);
+    }
+
+    /** Creates the status of a cluster that has one history and no clones. */
+    public ClusterStatus(
+            NodeId self,
+            boolean clustered,
+            NodeRole role,
+            long term,
+            @Nullable NodeId leader,
+            @Nullable Duration sinceLeaderChange,
+            @Nullable Instant lastLeaderChange,
+            long commitIndex,
+            List<Peer> peers,
+            @Nullable String notice,
+            @Nullable ReplicatedStateMemoryUsage state) {
+        this(
+                self,
+                clustered,
+                role,
+                term,
+                leader,
+                sinceLeaderChange,
+                lastLeaderChange,
+                commitIndex,
+                peers,
+                notice,
+                state,
+                null,
+                List.of());
+    }
+
+    /** Returns this status with another fork and other clones. */
+    public ClusterStatus withCopies(@Nullable HistoryFork fork, List<Clone> clones) {
+        return new ClusterStatus(
+                self,
+                clustered,
+                role,
+                term,
+                leader,
+                sinceLeaderChange,
+                lastLeaderChange,
+                commitIndex,
+                peers,
+                notice,
+                state,
+                fork,
+                clones);
+    }
+
+    /** Returns whether this node is a clone of a member that runs elsewhere. */
+    public boolean isClone() {
+        return clones.stream().anyMatch(clone -> clone.original().equals(self));
+    }
+
+    /** Returns whether this node knows that the member has another history. */
+    public boolean hasDiverged(Peer member) {
+        return fork != null && fork.other().nodes().containsKey(member.id());
     }
 
     /** Creates a status that has no message to the operator about this node's membership. */

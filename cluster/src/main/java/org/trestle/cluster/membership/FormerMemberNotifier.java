@@ -16,12 +16,14 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.takeover.TakeoverNotice;
+import org.trestle.cluster.transport.PeerException;
 
 /**
  * Keeps sending a {@link TakeoverNotice} to each member of the superseded cluster until it has rejoined. Every member of
@@ -45,15 +47,17 @@ final class FormerMemberNotifier implements AutoCloseable {
 
     private final JoinLeaveNodeOperations host;
     private final NonMemberClient client;
+    private final RivalClusters rivals;
     private final Map<NodeId, Confirmation> confirmed = new ConcurrentHashMap<>();
     private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final ListenerRegistration watching;
     private volatile boolean closed;
 
-    FormerMemberNotifier(JoinLeaveNodeOperations host, NonMemberClient client) {
+    FormerMemberNotifier(JoinLeaveNodeOperations host, NonMemberClient client, RivalClusters rivals) {
         this.host = host;
         this.client = client;
+        this.rivals = rivals;
         watching = host.tables().watch(MembershipMetadataTable.TABLE, (before, after) -> {
             if (after != null && FormerMemberRow.isKey(after.key())) {
                 schedule();
@@ -78,9 +82,9 @@ final class FormerMemberNotifier implements AutoCloseable {
     private void runRound() {
         scheduled.set(false);
         List<FormerMemberRow> formerMembers = FormerMemberRow.all(host.tables());
-        confirmed
-                .keySet()
-                .retainAll(formerMembers.stream().map(FormerMemberRow::id).toList());
+        List<NodeId> ids = formerMembers.stream().map(FormerMemberRow::id).toList();
+        confirmed.keySet().retainAll(ids);
+        rivals.retainOnly(ids);
         if (formerMembers.isEmpty()) {
             return;
         }
@@ -138,7 +142,8 @@ final class FormerMemberNotifier implements AutoCloseable {
                 .filter(Peer::voting)
                 .map(Peer::cluster)
                 .toList();
-        return new TakeoverNotice(former.proof(), former.token().encode(), members, serves(status) && wanted);
+        return new TakeoverNotice(
+                former.proof(), former.token().encode(), members, serves(status) && (wanted || former.joinsAtOnce()));
     }
 
     static boolean serves(ClusterStatus status) {
@@ -153,10 +158,14 @@ final class FormerMemberNotifier implements AutoCloseable {
         if (current || !inFlight.add(former.id())) {
             return;
         }
-        CompletionStage<Void> retryDue = MembershipStepRunner.pause(host.timers(), RETRY_INTERVAL);
+        Duration retryInterval = rivals.rivalOf(former) == null ? RETRY_INTERVAL : REPEAT_INTERVAL;
+        CompletionStage<Void> retryDue = MembershipStepRunner.pause(host.timers(), retryInterval);
         client.call(former.address(), former.caFingerprint(), TakeoverNotice.SUBJECT, binding -> notice)
                 .whenComplete((answer, failure) -> {
-                    if (failure == null) {
+                    if (failure != null && !former.joinsAtOnce() && mayHaveAnotherCa(failure)) {
+                        rivals.ask(former);
+                    } else if (failure == null) {
+                        rivals.forget(former.id());
                         confirmed.put(
                                 former.id(),
                                 new Confirmation(notice, host.timers().nanos()));
@@ -167,6 +176,11 @@ final class FormerMemberNotifier implements AutoCloseable {
                     (failure == null ? CompletableFuture.completedStage(null) : retryDue)
                             .thenRun(() -> inFlight.remove(former.id()));
                 });
+    }
+
+    private static boolean mayHaveAnotherCa(Throwable failure) {
+        return FailureCauses.cause(failure) instanceof PeerException peer
+                && peer.kind() == PeerException.Kind.UNREACHABLE;
     }
 
     @Override

@@ -20,6 +20,7 @@ import org.trestle.cluster.pki.StoredInvite;
  * @param caFingerprint identifies the superseded cluster
  * @param proof the signed {@link org.trestle.cluster.takeover.Takeover}
  * @param token the node's invitation
+ * @param joinsAtOnce whether an operator has already decided against the node's history
  */
 record FormerMemberRow(
         NodeId id,
@@ -28,7 +29,8 @@ record FormerMemberRow(
         Placement placement,
         String caFingerprint,
         byte[] proof,
-        InviteToken token) {
+        InviteToken token,
+        boolean joinsAtOnce) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final String PREFIX = "former/";
 
@@ -51,8 +53,14 @@ record FormerMemberRow(
                                 new Placement(in.readUTF(), in.readBoolean()),
                                 in.readUTF(),
                                 VersionedEncoding.bytes(in),
-                                InviteToken.parse(in.readUTF()))))
+                                InviteToken.parse(in.readUTF()),
+                                in.available() > 0 && in.readBoolean())))
                 .toList();
+    }
+
+    /** Returns the record of a node that now belongs to the cluster with this CA, and must leave it. */
+    FormerMemberRow joiningAtOnceFrom(String rivalCa) {
+        return new FormerMemberRow(id, name, address, placement, rivalCa, proof, token, true);
     }
 
     /** Returns the row of the unused invitation. */
@@ -71,6 +79,7 @@ record FormerMemberRow(
             out.writeUTF(caFingerprint);
             VersionedEncoding.bytes(out, proof);
             out.writeUTF(token.encode());
+            out.writeBoolean(joinsAtOnce);
         });
         return new Row(MembershipMetadataTable.TABLE, PREFIX + id, value, 0);
     }

@@ -58,6 +58,9 @@ public interface JoinLeaveNodeOperations {
         return null;
     }
 
+    /** See {@link org.trestle.cluster.api.CommittedStoreWriteSink#superseded}. May block. */
+    void supersedeRecords() throws IOException;
+
     /** Returns the log of the current membership. Its methods fail while no membership is open. */
     ReplicatedLog log();
 

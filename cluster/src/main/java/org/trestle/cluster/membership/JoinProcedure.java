@@ -18,6 +18,7 @@ import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.pki.NodeKey;
+import org.trestle.cluster.takeover.StaleStateGuard;
 import org.trestle.cluster.transport.PeerException;
 
 /**
@@ -209,9 +210,19 @@ final class JoinProcedure {
                 "join: stop",
                 arguments.expelled() ? "closing the log of the former cluster" : "stopping the stand-alone node",
                 host::stop);
+        if (arguments.expelled() && mayShareRecordSequence()) {
+            steps.work("join: records", "", host::supersedeRecords);
+        }
         steps.work("join: rename", "", () -> directories.swap(directories.former, crashes));
         steps.work("join: commit", "", () -> journal.write(entry.after(SWAPPED)));
         return steps.end().thenCompose(swapped -> completion.finish(arguments.progress()));
+    }
+
+    /** A site that takes over starts a new sequence of records. Any other former cluster continues this node's. */
+    private boolean mayShareRecordSequence() {
+        StaleStateGuard guard = host.staleStateGuard();
+        StaleStateGuard.Supersession supersession = guard == null ? null : guard.supersession();
+        return supersession == null || supersession.takeover().isChoice();
     }
 
     private CompletionStage<Void> compare(JoinArguments arguments) {

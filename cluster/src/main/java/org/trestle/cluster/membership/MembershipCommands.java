@@ -212,7 +212,8 @@ public final class MembershipCommands implements Membership {
     }
 
     /** Starts a new cluster from this node's log, once {@code prepare} has made the other survivors wait for it. */
-    CompletionStage<Void> takeOver(String site, Supplier<CompletionStage<Void>> prepare, Consumer<String> progress) {
+    CompletionStage<Void> takeOver(
+            String site, boolean isChoice, Supplier<CompletionStage<Void>> prepare, Consumer<String> progress) {
         return exclusively(() -> {
             MembershipJournal.Entry unfinished = new MembershipJournal(host.data()).read();
             if (expelled()
@@ -221,7 +222,7 @@ public final class MembershipCommands implements Membership {
                 return MembershipStepRunner.refuse("node " + host.name() + " is joining or leaving its cluster, so it "
                         + "cannot take over. Stop it, and run the command on another node of this site.");
             }
-            return prepare.get().thenCompose(prepared -> takeover.run(site, progress));
+            return prepare.get().thenCompose(prepared -> takeover.run(site, isChoice, progress));
         });
     }
 

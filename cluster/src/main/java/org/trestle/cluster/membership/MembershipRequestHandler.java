@@ -90,6 +90,11 @@ public final class MembershipRequestHandler {
         return takeoverNotices.apply(request);
     }
 
+    /** Handles {@link RivalClusters#SUBJECT}. */
+    public CompletionStage<byte[]> handleRivalQuery() {
+        return CompletableFuture.completedFuture(RivalClusters.answer(host));
+    }
+
     /**
      * Handles {@link AdmissionProtocol#SUBJECT} from a joining node.
      *
@@ -331,20 +336,23 @@ public final class MembershipRequestHandler {
         });
     }
 
+    /** Decodes the result of {@link #moved(AdmissionProtocol.Member)}. */
+    public static AdmissionProtocol.Member movedMember(NodeId from, byte[] encodedMember) {
+        return FORMAT.read(
+                encodedMember,
+                in -> new AdmissionProtocol.Member(
+                        from, in.readUTF(), NodeAddress.parse(in.readUTF(), 1), NodeAddress.parse(in.readUTF(), 1)));
+    }
+
     /**
      * Handles a member's notification of its new address ({@link #MOVED}) by committing that address to the membership
      * table.
      */
     public CompletionStage<byte[]> moved(NodeId from, byte[] encodedMember) {
         Instant until = host.timers().now().plus(ADMISSION_TIMEOUT);
-        MembershipMetadataTable.Joining row = FORMAT.read(
-                encodedMember,
-                in -> new MembershipMetadataTable.Joining(
-                        from,
-                        in.readUTF(),
-                        NodeAddress.parse(in.readUTF(), 1),
-                        NodeAddress.parse(in.readUTF(), 1),
-                        until));
+        AdmissionProtocol.Member member = movedMember(from, encodedMember);
+        MembershipMetadataTable.Joining row =
+                new MembershipMetadataTable.Joining(from, member.name(), member.cluster(), member.client(), until);
         return host.tables()
                 .commit(Change.of()
                         .put(MembershipMetadataTable.TABLE, MembershipMetadataTable.joiningKey(from), row.encode())

@@ -19,6 +19,9 @@ public interface NonMemberClient {
     CompletionStage<byte[]> call(
             NodeAddress member, String caFingerprint, String subject, UnaryOperator<byte[]> request);
 
+    /** Sends an empty request to whichever node has this address. The caller must verify the response. */
+    CompletionStage<byte[]> callUnverified(NodeAddress node, String subject);
+
     /** Connects to {@code member} and sends a request. Both nodes must present a certificate from the trust bundle. */
     CompletionStage<byte[]> callWithTrustBundle(
             NodeAddress member, TlsCredential own, TrustBundle bundle, String subject, byte[] request);

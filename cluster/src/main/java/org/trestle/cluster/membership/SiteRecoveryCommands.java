@@ -19,6 +19,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -45,6 +46,8 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
     private final MembershipCommands membership;
     private final NodeRpc rpc;
     private final FormerMemberNotifier notifier;
+    private final RivalClusters rivals;
+    private final HistoryChoice choice;
     private final AtomicBoolean joining = new AtomicBoolean();
 
     public SiteRecoveryCommands(
@@ -52,7 +55,9 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
         this.host = host;
         this.membership = membership;
         this.rpc = rpc;
-        this.notifier = new FormerMemberNotifier(host, client);
+        this.rivals = new RivalClusters(host, client);
+        this.notifier = new FormerMemberNotifier(host, client, rivals);
+        this.choice = new HistoryChoice(host, membership, rivals);
         rpc.register(TAKE_OVER, request -> takeOverOnRequest());
     }
 
@@ -110,6 +115,7 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                 plan.survivors().stream().map(Survivor::member).map(Peer::id).toList();
         return membership.takeOver(
                 plan.site(),
+                false,
                 () -> guard().thenCompose(guard -> guard.prepareTakeover(survivors))
                         .thenRun(onPrepared),
                 progress);
@@ -185,6 +191,10 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
 
     @Override
     public CompletionStage<Void> rejoin(Consumer<String> progress) {
+        HistoryFork fork = forkWithRivals(host.status());
+        if (fork != null && guardedSupersession() == null) {
+            return MembershipStepRunner.refuse(fork.describe() + ". To continue, " + HistoryFork.REMEDY + ".");
+        }
         if (host.hasValidLease() && guardedSupersession() == null) {
             return MembershipStepRunner.refuse("this node is a member of a working cluster, and knows of no takeover.");
         }
@@ -218,15 +228,19 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
 
     /** Handles {@link TakeoverNotice#SUBJECT}, and starts to join if the notice says so. */
     public CompletionStage<byte[]> handleNotice(byte[] request) {
-        return guard().thenCompose(guard -> guard.accept(request)).thenApply(stored -> {
-            if (stored.notice().joinNow() && !joining.get()) {
-                join(step -> LOG.info("joining the new cluster: {}", step)).exceptionally(failure -> {
-                    LOG.warn("cannot join the new cluster; will retry: {}", FailureCauses.describe(failure));
-                    return null;
+        return guard().thenCompose(guard -> guard.accept(request, rivals::prevailing))
+                .thenApply(stored -> {
+                    if (stored.notice().joinNow() && !joining.get()) {
+                        join(step -> LOG.info("joining the new cluster: {}", step))
+                                .exceptionally(failure -> {
+                                    LOG.warn(
+                                            "cannot join the new cluster; will retry: {}",
+                                            FailureCauses.describe(failure));
+                                    return null;
+                                });
+                    }
+                    return new byte[0];
                 });
-            }
-            return new byte[0];
-        });
     }
 
     private CompletionStage<Void> join(Consumer<String> progress) {
@@ -269,6 +283,16 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                     .exceptionallyCompose(late -> MembershipStepRunner.refuse(
                             FailureCauses.describe(late) + "; \"xmpp cluster status\" shows why."));
         });
+    }
+
+    /** Returns the fork between this cluster and another site that has taken over too, or null. */
+    public @Nullable HistoryFork forkWithRivals(ClusterStatus status) {
+        return rivals.fork(status);
+    }
+
+    /** See {@link org.trestle.cluster.api.MachineRecovery#keepHistory}. */
+    public CompletionStage<Void> keepHistory(Consumer<String> progress) {
+        return guard().thenCompose(guard -> choice.keep(guard, progress));
     }
 
     @Override

@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.disk.DurableFiles;
@@ -51,22 +52,29 @@ final class TakeoverProcedure {
         return entry != null && entry.facts().containsKey(SITE);
     }
 
-    /** Runs the takeover. The survivors must already have agreed to wait for it. */
-    CompletionStage<Void> run(String site, Consumer<String> progress) {
+    /**
+     * Runs the takeover. The survivors must already have agreed to wait for it.
+     *
+     * @param isChoice whether an operator keeps this node's history, in which case {@code site} is the node's name
+     */
+    CompletionStage<Void> run(String site, boolean isChoice, Consumer<String> progress) {
         List<Peer> members = host.status().peers();
         return new MembershipStepRunner(host.files(), crashes, progress)
                 .then(
                         "takeover: read",
                         "reading all data on this node's disk",
                         () -> host.recoverFromLocalLog(progress))
-                .work("takeover: export", "preparing the new cluster", () -> export(site, members))
+                .work("takeover: export", "preparing the new cluster", () -> export(site, isChoice, members))
                 .end()
                 .exceptionallyCompose(this::abandon)
                 .thenCompose(exported -> new MembershipStepRunner(host.files(), crashes, progress)
                         .work("takeover: commit", "", () -> {
                             journal.write(new MembershipJournal.Entry(
                                     MembershipJournal.Kind.LEAVE, LeaveProcedure.CONFIRMED, Map.of(SITE, site)));
-                            LOG.warn("site {} takes over; the old cluster is superseded", site);
+                            LOG.warn(
+                                    "{} {} takes over; the old cluster is superseded",
+                                    isChoice ? "node" : "site",
+                                    site);
                         })
                         .then("takeover: restart", "starting the new cluster", () -> leave.restart(step -> {}))
                         .end()
@@ -82,16 +90,19 @@ final class TakeoverProcedure {
                         "the takeover failed, and nothing was changed: " + FailureCauses.describe(failure)));
     }
 
-    private void export(String site, List<Peer> members) throws IOException {
+    private void export(String site, boolean isChoice, List<Peer> members) throws IOException {
         DurableFiles.deleteTree(directories.left);
         DurableFiles.deleteTree(directories.next);
         ClusterDataDirectorySwitcher.bootstrap(directories.next, host.timers().now(), host.random());
         NodeIdentity old = NodeIdentity.load(directories.current);
         String successor = caFingerprint(NodeIdentity.load(directories.next));
-        byte[] proof = new Takeover(site, host.timers().now(), successor).sign(old);
+        List<NodeId> discarded = isChoice ? members.stream().map(Peer::id).toList() : List.of();
+        Takeover takeover = new Takeover(site, host.timers().now(), successor, discarded);
+        byte[] proof = takeover.sign(old);
 
         // Members of a cluster that an earlier takeover has superseded must stay fenced too.
         List<Row> rows = new ArrayList<>();
+        rows.add(RivalClusters.predecessorRow(takeover, old));
         FormerMemberRow.all(host.tables()).forEach(earlier -> rows.add(earlier.row()));
         for (Peer member : members) {
             if (!member.id().equals(old.node())) {
@@ -102,7 +113,8 @@ final class TakeoverProcedure {
                         member.placement(),
                         caFingerprint(old),
                         proof,
-                        InviteToken.create(successor, host.random()));
+                        InviteToken.create(successor, host.random()),
+                        isChoice);
                 rows.add(former.invitationRow());
                 rows.add(former.row());
             }

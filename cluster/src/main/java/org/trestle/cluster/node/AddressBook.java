@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -29,22 +30,62 @@ import org.trestle.cluster.state.MemberRecord;
  * <li>the member's announcement in the log;
  * <li>the member list file beside the log.
  * </ol>
+ *
+ * <p>A <em>hint</em> overrides the cluster address that is found in this way. The file supplies the first hints, because
+ * it is newer than the snapshot with which a node starts, and an operator supplies more when all addresses have changed.
+ * {@link MemberLocator} drops those that are wrong. Thread-safe.
  */
 final class AddressBook {
     private final NodeId self;
     private final ClusterState state;
     private final Tables tables;
     private final Map<NodeId, AdmissionProtocol.Member> fromFile = new HashMap<>();
+    private final Map<NodeId, NodeAddress> hints = new ConcurrentHashMap<>();
 
     AddressBook(NodeId self, ClusterState state, Tables tables, List<AdmissionProtocol.Member> fromFile) {
         this.self = self;
         this.state = state;
         this.tables = tables;
         fromFile.forEach(member -> this.fromFile.put(member.id(), member));
+        fromFile.forEach(member -> hints.put(member.id(), member.cluster()));
     }
 
-    /** Returns the node's name and addresses, or null if they are unknown. */
+    void addHints(Map<NodeId, NodeAddress> addresses) {
+        hints.putAll(addresses);
+    }
+
+    @Nullable
+    NodeAddress hint(NodeId node) {
+        return hints.get(node);
+    }
+
+    /** Returns false if the hint has been replaced meanwhile. */
+    boolean dropHint(NodeId node, NodeAddress hint) {
+        return hints.remove(node, hint);
+    }
+
+    boolean hasUnrecordedHint(NodeId node) {
+        NodeAddress hint = hints.get(node);
+        AdmissionProtocol.@Nullable Member recorded = hint == null ? null : recorded(node);
+        return recorded != null && !recorded.cluster().equals(hint);
+    }
+
+    /** Drops the hints that the log has made redundant. Call this only while the node serves, and its state is current. */
+    void dropRecordedHints() {
+        hints.keySet().removeIf(node -> node.equals(self) || !hasUnrecordedHint(node));
+    }
+
+    /** Returns the node's name and the addresses at which to reach it, or null if they are unknown. */
     AdmissionProtocol.@Nullable Member find(NodeId node) {
+        AdmissionProtocol.@Nullable Member recorded = recorded(node);
+        NodeAddress hint = hints.get(node);
+        return recorded == null || hint == null
+                ? recorded
+                : new AdmissionProtocol.Member(node, recorded.name(), hint, recorded.client());
+    }
+
+    /** Like {@link #find}, but ignores the hints. */
+    AdmissionProtocol.@Nullable Member recorded(NodeId node) {
         for (MembershipMetadataTable.Joining joining : MembershipMetadataTable.joining(tables)) {
             if (joining.id().equals(node)) {
                 return new AdmissionProtocol.Member(node, joining.name(), joining.cluster(), joining.client());

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -23,7 +25,9 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
+import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MachineRecovery;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
@@ -51,7 +55,7 @@ import org.trestle.cluster.transport.TlsCredential;
  * A running cluster node. The object survives joining or leaving a cluster: its tables, directory and bus then
  * represent the new cluster, and listeners are notified of the differences.
  */
-public final class ClusterNode implements Cluster, Membership {
+public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
 
     /** How long opening a stand-alone node waits for it to serve. */
@@ -166,6 +170,7 @@ public final class ClusterNode implements Cluster, Membership {
         });
         host.announceAddress();
         scheduleMembershipCheck();
+        scheduleLocating();
         CompletionStage<Void> resumed = commands.resume().exceptionally(failure -> {
             LOG.warn("{}", failure.getMessage());
             return null;
@@ -210,6 +215,16 @@ public final class ClusterNode implements Cluster, Membership {
         } catch (IOException failure) {
             LOG.warn("cannot delete a file left from the first start: {}", failure.getMessage());
         }
+    }
+
+    /** Has a timer of its own, because a membership check waits for silent members. */
+    private void scheduleLocating() {
+        components.timers().after(MEMBERSHIP_CHECK_INTERVAL, () -> {
+            if (!closed) {
+                host.locateMembers();
+                scheduleLocating();
+            }
+        });
     }
 
     private void scheduleMembershipCheck() {
@@ -272,7 +287,19 @@ public final class ClusterNode implements Cluster, Membership {
 
     @Override
     public ClusterStatus status() {
-        return host.status();
+        ClusterStatus status = host.status();
+        HistoryFork rivals = status.fork() == null ? siteRecovery.forkWithRivals(status) : null;
+        return rivals == null ? status : status.withCopies(rivals, status.clones());
+    }
+
+    @Override
+    public CompletionStage<Void> keepHistory(Consumer<String> progress) {
+        return siteRecovery.keepHistory(progress);
+    }
+
+    @Override
+    public CompletionStage<Set<NodeId>> relocate(Map<NodeId, NodeAddress> addresses) {
+        return host.relocate(addresses);
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -12,10 +13,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.log.Divergence;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.membership.AdmissionProtocol;
 import org.trestle.cluster.membership.MembershipMetadataTable;
@@ -53,7 +56,33 @@ final class ClusterStatusBuilder {
                 log.commitIndex(),
                 peers,
                 notice != null || localMember.problem().isEmpty() ? notice : localMember.problem(),
-                components.state().use());
+                components.state().use(),
+                fork(localMember.log().divergences(), peers, self),
+                localMember.clones());
+    }
+
+    private static @Nullable HistoryFork fork(Map<NodeId, Divergence> divergences, List<Peer> peers, NodeId self) {
+        Divergence longest = divergences.values().stream()
+                .max(Comparator.comparingLong(each -> each.other().entries()))
+                .orElse(null);
+        if (longest == null) {
+            return null;
+        }
+        Map<NodeId, String> own = new HashMap<>();
+        Map<NodeId, String> other = new HashMap<>();
+        for (Peer peer : peers) {
+            if (divergences.containsKey(peer.id())) {
+                other.put(peer.id(), peer.name());
+            } else if (peer.up() || peer.id().equals(self)) {
+                own.put(peer.id(), peer.name());
+            }
+        }
+        return new HistoryFork(
+                HistoryFork.Cause.RESTORE,
+                new HistoryFork.Branch(
+                        own, longest.own().entries(), longest.own().lastEntry()),
+                new HistoryFork.Branch(
+                        other, longest.other().entries(), longest.other().lastEntry()));
     }
 
     private static NodeRole role(

@@ -6,14 +6,18 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
@@ -31,6 +35,7 @@ import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.membership.MemberListFile;
 import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.membership.MembershipRequestHandler;
+import org.trestle.cluster.membership.RivalClusters;
 import org.trestle.cluster.membership.TableDiffProtocol;
 import org.trestle.cluster.membership.TrustBundleStore;
 import org.trestle.cluster.pki.CertificateFingerprint;
@@ -68,6 +73,8 @@ final class LocalClusterMember {
     private final UnacknowledgedFrameStore held;
     private final LeaderTracker leaders;
     private final NodeUpAnnouncer announcer;
+    private final AddressSwapGuard swapGuard;
+    private final MemberLocator locator;
     private final StateNearlyFullLogger alarm;
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private final AtomicBoolean refreshing = new AtomicBoolean();
@@ -92,7 +99,8 @@ final class LocalClusterMember {
         this.addressBook = addressBook;
         this.joining = joining;
         ClusterSettings settings = components.settings();
-        PeerTransport transport = link.transport();
+        // A member with another history must neither count as up nor supply stanzas, records or files.
+        PeerTransport transport = new SuspendableTransport(link.transport(), log::hasDiverged);
         alarm = new StateNearlyFullLogger(components.state()::use);
         members = new RaftMemberEpochView(identity.node(), log, components.state());
 
@@ -106,12 +114,18 @@ final class LocalClusterMember {
                 () -> components.state().memberRowsChange(identity.node(), stateLimit, settings.placement()),
                 components.state()::level,
                 () -> record(identity.node(), components.settings()));
+        swapGuard = new AddressSwapGuard(
+                announcer,
+                components.nodes(),
+                components.state(),
+                log,
+                () -> record(identity.node(), components.settings()));
         EventLoop control = components.links().control();
         liveness = Liveness.start(
                 transport.control(),
                 log,
                 members,
-                announcer,
+                swapGuard,
                 lease,
                 components.timers().on(control),
                 control,
@@ -143,6 +157,7 @@ final class LocalClusterMember {
         components.bus().follow(bus);
         components.rpc().follow(transport);
         guard.start(log);
+        locator = new MemberLocator(addressBook, transport.control(), log, liveness, this::contact, this::refresh);
         subscriptions.add(liveness.onServing(now -> {
             Liveness.Fence fence = liveness.fence();
             guard.serving(now, fence == null ? Duration.ZERO : fence.silence());
@@ -176,6 +191,12 @@ final class LocalClusterMember {
             }
         }));
         refresh();
+        trackDivergence(log.status());
+    }
+
+    private AdmissionProtocol.Member contact() {
+        ClusterSettings settings = components.settings();
+        return new AdmissionProtocol.Member(identity.node(), settings.name(), settings.cluster(), settings.client());
     }
 
     private static MemberRecord record(NodeId self, ClusterSettings settings) {
@@ -249,6 +270,10 @@ final class LocalClusterMember {
                                     start == ReplicatedLogFactory.Start.JOIN,
                                     raftSuspended,
                                     guard))
+                            .thenApply(member -> {
+                                member.locator.listen(requests);
+                                return member;
+                            })
                             .exceptionallyCompose(failure -> link.close()
                                     .handle((closed, second) -> failure)
                                     .thenCompose(CompletableFuture::failedFuture));
@@ -262,10 +287,24 @@ final class LocalClusterMember {
     private void changed(LogStatus status) {
         leaders.update(status, liveness::sinceHeard);
         alarm.check();
+        trackDivergence(status);
         if (!status.members().equals(configuration)) {
             configuration = status.members();
             refresh();
         }
+    }
+
+    private void trackDivergence(LogStatus status) {
+        if (!log.divergences().isEmpty()) {
+            guard.recordDivergence(true);
+        } else if (guard.hasDiverged() && liveness.serving() && areAllUp(status)) {
+            guard.recordDivergence(false);
+        }
+    }
+
+    private boolean areAllUp(LogStatus status) {
+        return status.members().stream()
+                .allMatch(member -> member.id().equals(identity.node()) || liveness.up(member.id()));
     }
 
     private void refresh() {
@@ -281,6 +320,9 @@ final class LocalClusterMember {
     private void refreshNow() {
         refreshing.set(false);
         guard.recordPlacements(components.state()::placementOf);
+        if (liveness.serving()) {
+            addressBook.dropRecordedHints();
+        }
         LogStatus status = log.status();
         List<AdmissionProtocol.Member> contacts = addressBook.contacts(status);
         if (closed || contacts.equals(known)) {
@@ -348,8 +390,27 @@ final class LocalClusterMember {
 
     /** Returns whether the other members may have an outdated name or address for this node. */
     boolean moved(AdmissionProtocol.Member now) {
-        AdmissionProtocol.@Nullable Member known = addressBook.find(identity.node());
+        AdmissionProtocol.@Nullable Member known = addressBook.recorded(identity.node());
         return known != null && !known.equals(now);
+    }
+
+    MemberLocator locator() {
+        return locator;
+    }
+
+    /** See {@link org.trestle.cluster.api.MachineRecovery#relocate}. */
+    CompletionStage<Set<NodeId>> relocate(Map<NodeId, NodeAddress> addresses) {
+        addressBook.addHints(addresses);
+        return CompletableFuture.runAsync(this::refreshNow, components.links().control())
+                .thenCompose(refreshed -> locator.probe(addresses));
+    }
+
+    /** Returns the running clones of the members, or only this node if it is one. */
+    List<Clone> clones() {
+        return link.transport().isClone()
+                ? List.of(new Clone(
+                        identity.node(), components.settings().cluster().host()))
+                : link.transport().clones();
     }
 
     /** Returns whether this node joined its current cluster, as opposed to creating it. */
@@ -366,6 +427,10 @@ final class LocalClusterMember {
         String stall = diskStalls.notice();
         if (stall != null) {
             return stall;
+        }
+        String swap = liveness.serving() ? null : swapGuard.problem();
+        if (swap != null) {
+            return swap;
         }
         String clock = link.transport().trustProblem();
         return clock == null ? announcer.rejection() : clock;
@@ -418,6 +483,7 @@ final class LocalClusterMember {
                     TableDiffProtocol.SUBJECT,
                     MembershipRequestHandler.STATUS_QUERY,
                     MembershipRequestHandler.CLUSTERED,
+                    RivalClusters.SUBJECT,
                     TakeoverNotice.SUBJECT);
         }
 
@@ -433,6 +499,7 @@ final class LocalClusterMember {
                 case TableDiffProtocol.SUBJECT -> requests.compare(body, binding, trusted);
                 case MembershipRequestHandler.CLUSTERED -> requests.clustered(trusted);
                 case TakeoverNotice.SUBJECT -> requests.handleTakeoverNotice(body);
+                case RivalClusters.SUBJECT -> requests.handleRivalQuery();
                 default -> requests.handleStatusQuery(body);
             };
         }

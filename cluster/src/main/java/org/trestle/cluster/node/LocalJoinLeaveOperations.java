@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,6 +29,7 @@ import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
@@ -63,6 +65,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
     private final ClusterNodeDependencies components;
     private final MembershipRequestHandler requests;
     private final ClusterSessionDirectory directory;
+    private final CommittedStoreWriteSink records;
     private final SecureRandom random = new SecureRandom();
     private volatile Supplier<@Nullable TlsCredential> services = () -> null;
     private volatile @Nullable LocalClusterMember currentMember;
@@ -82,6 +85,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
             CommittedStoreWriteSink records) {
         ClusterState state = new ClusterState(Runtime.getRuntime().maxMemory());
         state.recordSink(records);
+        this.records = records;
         ApplyBarrier barrier = new MemberApplyBarrier();
         StateMachineTables tables = new StateMachineTables(state, this::log, barrier);
         metrics.gauge("cluster.state.bytes", state, now -> now.use().bytes());
@@ -250,6 +254,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
     }
 
     @Override
+    public void supersedeRecords() throws IOException {
+        records.superseded();
+    }
+
+    @Override
     public ReplicatedLog log() {
         LocalClusterMember now = currentMember;
         return now == null ? UnavailableReplicatedLog.INSTANCE : now.log();
@@ -369,6 +378,22 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
             }
         }
         return others;
+    }
+
+    /** Tests the hints for the members' addresses. Called periodically. */
+    void locateMembers() {
+        LocalClusterMember now = currentMember;
+        if (now != null) {
+            now.locator().check();
+        }
+    }
+
+    CompletionStage<Set<NodeId>> relocate(Map<NodeId, NodeAddress> addresses) {
+        LocalClusterMember now = currentMember;
+        return now == null
+                ? CompletableFuture.failedFuture(new MembershipException(
+                        "this node is joining or leaving a cluster; try again when it is done."))
+                : now.relocate(addresses);
     }
 
     /**

@@ -86,6 +86,16 @@ final class NettyTransportFactory implements TransportFactory {
             }
 
             @Override
+            public CompletionStage<byte[]> callUnverified(NodeAddress node, String subject) {
+                return client.request(
+                        node,
+                        new JoinTlsAuthentication.Unverified(),
+                        subject,
+                        binding -> new byte[0],
+                        JOIN_REQUEST_TIMEOUT);
+            }
+
+            @Override
             public CompletionStage<byte[]> callWithTrustBundle(
                     NodeAddress member, TlsCredential own, TrustBundle bundle, String subject, byte[] request) {
                 JoinTlsAuthentication trust = new JoinTlsAuthentication.Trusted(own, bundle::contains);

@@ -6,6 +6,7 @@ import java.security.GeneralSecurityException;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.api.VersionedEncoding;
@@ -43,6 +44,23 @@ public record SignedStatement(NodeId signer, byte[] content) {
         } catch (GeneralSecurityException unusable) {
             throw new IOException("cannot sign with this node's key: " + unusable.getMessage(), unusable);
         }
+    }
+
+    /** Encodes the certificates of a cluster's CAs for {@link #verify(byte[], byte[])}. */
+    public static byte[] encodeAuthorities(List<X509Certificate> authorities) {
+        return authorities.stream()
+                .map(authority -> Pem.encode(Pem.object(authority)))
+                .collect(Collectors.joining())
+                .getBytes(StandardCharsets.US_ASCII);
+    }
+
+    public static SignedStatement verify(byte[] signed, byte[] encodedAuthorities) throws IOException {
+        return verify(signed, Pem.certificates(Pem.text(encodedAuthorities), "the former cluster's CA"));
+    }
+
+    /** Returns the content without checking the signature. */
+    public static byte[] unverifiedContent(byte[] signed) {
+        return FORMAT.read(signed, VersionedEncoding::bytes);
     }
 
     /** Verifies the result of {@link #sign}. Fails unless one of {@code authorities} has certified the signer. */

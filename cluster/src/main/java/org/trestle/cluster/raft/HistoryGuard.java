@@ -1,7 +1,5 @@
 package org.trestle.cluster.raft;
 
-import java.util.Set;
-import java.util.HashSet;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.impl.RaftContext;
@@ -13,8 +11,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -133,7 +133,9 @@ final class HistoryGuard {
             write(() -> file.truncate(last));
         }
         transport.handle(ReplicatedLogFactory.HISTORY_SUBJECT, this::answer);
-        raft.getCluster().getRemoteMemberStates().forEach(member -> awaited.add(member.getMember().memberId()));
+        raft.getCluster()
+                .getRemoteMemberStates()
+                .forEach(member -> awaited.add(member.getMember().memberId()));
         awaitedUntilNanos = timers.nanos() + STARTUP_DELAY.toNanos();
         List.copyOf(awaited).forEach(this::refresh);
     }

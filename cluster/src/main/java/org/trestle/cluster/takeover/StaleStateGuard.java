@@ -1,6 +1,7 @@
 package org.trestle.cluster.takeover;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -24,6 +25,7 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
@@ -62,6 +64,10 @@ public final class StaleStateGuard implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final String PREPARE = "takeover.prepare";
+
+    /** This file exists from the discovery of a second history until all members have the same one again. */
+    private static final String DIVERGED_FILE = "diverged";
+
     private static final byte[] EMPTY = new byte[0];
 
     /** A verified notice. */
@@ -83,6 +89,7 @@ public final class StaleStateGuard implements AutoCloseable {
     private volatile @Nullable Supersession supersession;
     private volatile Map<NodeId, Placement> placements;
     private volatile boolean severalSites;
+    private volatile boolean diverged;
     private volatile boolean serving;
     private volatile boolean closed;
     private volatile long allowedUntilNanos;
@@ -112,10 +119,10 @@ public final class StaleStateGuard implements AutoCloseable {
         vouchesUntilNanos = openedNanos;
         placements = PlacementFile.read(directory);
         severalSites = hasSeveralSites(placements);
+        diverged = Files.exists(directory.resolve(DIVERGED_FILE));
         TakeoverNotice stored = TakeoverNotice.read(directory);
         if (stored != null) {
-            supersession = new Supersession(
-                    Takeover.of(SignedStatement.verify(stored.proof(), identity.authorities())), stored);
+            supersession = new Supersession(Takeover.ofStored(stored.proof()), stored);
             LOG.warn("{}", notice());
         }
     }
@@ -191,9 +198,33 @@ public final class StaleStateGuard implements AutoCloseable {
         return placements.getOrDefault(member, Placement.NONE);
     }
 
-    /** Returns whether another site could take over, so that this node must accept connections that bring a notice. */
+    /** Returns whether a member has had another history, and the members have not all been together since. */
+    public boolean hasDiverged() {
+        return diverged;
+    }
+
+    /** Stores {@link #hasDiverged}, because the other history may be kept while this node restarts. */
+    public void recordDivergence(boolean now) {
+        if (diverged == now) {
+            return;
+        }
+        diverged = now;
+        files.execute(() -> {
+            try {
+                if (!closed && diverged) {
+                    DurableFiles.write(directory.resolve(DIVERGED_FILE), EMPTY);
+                } else if (!closed) {
+                    DurableFiles.delete(directory.resolve(DIVERGED_FILE));
+                }
+            } catch (IOException failure) {
+                LOG.warn("cannot record whether the cluster has two histories: {}", failure.getMessage());
+            }
+        });
+    }
+
+    /** Returns whether other nodes could supersede this one, so that it must accept connections that bring a notice. */
     public boolean expectsNotices() {
-        return severalSites || supersession != null;
+        return severalSites || diverged || supersession != null;
     }
 
     public boolean hasSeveralSites() {
@@ -225,6 +256,12 @@ public final class StaleStateGuard implements AutoCloseable {
     /** Returns the message for the operator if the guard is the reason why this node does not serve. */
     public @Nullable String notice() {
         Supersession superseded = supersession;
+        if (superseded != null && superseded.takeover().isChoice()) {
+            return "an operator kept the history of node "
+                    + superseded.takeover().site() + " at "
+                    + superseded.takeover().at() + ", so this node's state is superseded and it refuses connections. "
+                    + "It rejoins as soon as that node can reach it.";
+        }
         if (superseded != null) {
             return "site " + superseded.takeover().site() + " took over at "
                     + superseded.takeover().at() + ", so this node's state is superseded and it refuses connections. "
@@ -251,10 +288,21 @@ public final class StaleStateGuard implements AutoCloseable {
 
     /** Handles {@link TakeoverNotice#SUBJECT}. Completes when the notice is on disk. */
     public CompletionStage<Supersession> accept(byte[] request) {
+        return accept(request, notice -> null);
+    }
+
+    /**
+     * Like {@link #accept(byte[])}, but also accepts a notice from outside this node's cluster.
+     *
+     * @param rival returns the verified takeover of such a notice, and null for any other
+     */
+    public CompletionStage<Supersession> accept(byte[] request, Function<TakeoverNotice, @Nullable Takeover> rival) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return store(TakeoverNotice.decode(request));
+                        TakeoverNotice notice = TakeoverNotice.decode(request);
+                        Takeover ofRival = rival.apply(notice);
+                        return store(notice, ofRival == null ? verify(notice) : ofRival);
                     } catch (IOException refused) {
                         throw new CompletionException(refused);
                     }
@@ -262,16 +310,27 @@ public final class StaleStateGuard implements AutoCloseable {
                 files);
     }
 
-    private Supersession store(TakeoverNotice notice) throws IOException {
+    private Takeover verify(TakeoverNotice notice) throws IOException {
         SignedStatement statement = SignedStatement.verify(notice.proof(), identity.authorities());
-        if (closed || members().stream().noneMatch(member -> member.id().equals(statement.signer()))) {
+        if (members().stream().noneMatch(member -> member.id().equals(statement.signer()))) {
             throw new IOException("node " + statement.signer() + " is not a member of this node's cluster");
+        }
+        Takeover takeover = Takeover.of(statement);
+        if (takeover.isChoice() && !takeover.discarded().contains(identity.node())) {
+            throw new IOException("the notice is meant for another node");
+        }
+        return takeover;
+    }
+
+    private Supersession store(TakeoverNotice notice, Takeover takeover) throws IOException {
+        if (closed) {
+            throw new IOException("this node is joining or leaving a cluster");
         }
         Supersession before = supersession;
         if (before != null && notice.token().isEmpty() && TakeoverNotice.existsIn(directory)) {
             return before;
         }
-        Supersession now = new Supersession(Takeover.of(statement), notice);
+        Supersession now = new Supersession(takeover, notice);
         supersession = now; // Fence first, because the write may fail.
         if (before == null) {
             LOG.warn("{}", notice());

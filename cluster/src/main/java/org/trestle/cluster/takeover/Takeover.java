@@ -2,30 +2,80 @@ package org.trestle.cluster.takeover;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.pki.SignedStatement;
 import org.trestle.cluster.transport.TransportIdentity;
 
 /**
- * The statement that a site has taken over. The node that starts the new cluster signs it with its identity in the old
- * cluster, so that the old members can verify it.
+ * The statement that a site has taken over, or that an operator has kept one of two histories. The node that continues
+ * signs it with its identity in the old cluster, so that the old members can verify it.
  *
- * @param successor the fingerprint of the new cluster's CA
+ * @param site the site, or the name of the node whose history is kept
+ * @param successor the fingerprint of the CA of the cluster that continues
+ * @param discarded the only members to which the choice of a history applies; empty if a site has taken over
  */
-public record Takeover(String site, Instant at, String successor) {
+public record Takeover(String site, Instant at, String successor, List<NodeId> discarded) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
+    /** No reader of {@link #FORMAT} accepts this version, so an announcement cannot pass as a proof. */
+    private static final VersionedEncoding ANNOUNCEMENT = new VersionedEncoding(0);
+
+    public Takeover {
+        discarded = List.copyOf(discarded);
+    }
+
+    /** Returns whether an operator has chosen between two histories. */
+    public boolean isChoice() {
+        return !discarded.isEmpty();
+    }
+
+    /** Returns the proof, which fences the old members that receive it. */
     public byte[] sign(TransportIdentity oldIdentity) throws IOException {
-        return SignedStatement.sign(oldIdentity, FORMAT.write(out -> {
+        return SignedStatement.sign(oldIdentity, encode(FORMAT));
+    }
+
+    /** Returns a signed statement that fences nobody, and may therefore be shown to anybody. */
+    public byte[] announce(TransportIdentity oldIdentity) throws IOException {
+        return SignedStatement.sign(oldIdentity, encode(ANNOUNCEMENT));
+    }
+
+    private byte[] encode(VersionedEncoding format) {
+        return format.write(out -> {
             out.writeUTF(site);
             out.writeLong(at.getEpochSecond());
             out.writeUTF(successor);
-        }));
+            for (NodeId member : discarded) {
+                out.writeUTF(member.value());
+            }
+        });
     }
 
-    static Takeover of(SignedStatement verified) {
-        return FORMAT.read(
-                verified.content(),
-                in -> new Takeover(in.readUTF(), Instant.ofEpochSecond(in.readLong()), in.readUTF()));
+    public static Takeover of(SignedStatement verified) {
+        return decode(FORMAT, verified.content());
+    }
+
+    public static Takeover ofAnnouncement(SignedStatement verified) {
+        return decode(ANNOUNCEMENT, verified.content());
+    }
+
+    /** Reads a proof that this node verified before it stored it. */
+    static Takeover ofStored(byte[] proof) {
+        return decode(FORMAT, SignedStatement.unverifiedContent(proof));
+    }
+
+    private static Takeover decode(VersionedEncoding format, byte[] content) {
+        return format.read(content, in -> {
+            String site = in.readUTF();
+            Instant at = Instant.ofEpochSecond(in.readLong());
+            String successor = in.readUTF();
+            List<NodeId> discarded = new ArrayList<>();
+            while (in.available() > 0) {
+                discarded.add(new NodeId(in.readUTF()));
+            }
+            return new Takeover(site, at, successor, discarded);
+        });
     }
 }

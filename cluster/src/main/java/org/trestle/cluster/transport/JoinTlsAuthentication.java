@@ -36,8 +36,11 @@ public sealed interface JoinTlsAuthentication {
      */
     record Trusted(TlsCredential own, Predicate<X509Certificate> trusted) implements JoinTlsAuthentication {}
 
+    /** No trust in the server, for a request that has no secret and whose response is signed. */
+    record Unverified() implements JoinTlsAuthentication {}
+
     private JoinAuthenticationMethod kind() {
-        return this instanceof Invited ? JoinAuthenticationMethod.INVITED : JoinAuthenticationMethod.TRUSTED;
+        return this instanceof Trusted ? JoinAuthenticationMethod.TRUSTED : JoinAuthenticationMethod.INVITED;
     }
 
     /** Returns the server name (SNI) for the TLS ClientHello. */
@@ -52,6 +55,9 @@ public sealed interface JoinTlsAuthentication {
     default SSLContext context(Supplier<Instant> now) {
         if (this instanceof Trusted bundle) {
             return PeerTls.context(bundle.own, PinnedTrustManager.of(bundle.trusted));
+        }
+        if (this instanceof Unverified) {
+            return PeerTls.context(null, PinnedTrustManager.of(JoinTlsAuthentication::isNode));
         }
         String ca = ((Invited) this).ca;
         return PeerTls.context(null, new PinnedTrustManager(chain -> checkServer(chain, ca, now)));

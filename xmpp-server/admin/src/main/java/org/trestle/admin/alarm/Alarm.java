@@ -24,6 +24,12 @@ public record Alarm(String type, String about, String reason, String description
     /** Two members have the same address. A reinstalled node has joined before its old identity was removed. */
     public static final String PEER_DOUBLE = "xmppClusterPeerDouble";
 
+    /** A copy of a member's machine runs beside that member, and the cluster refuses it. */
+    public static final String PEER_CLONED = "xmppClusterPeerCloned";
+
+    /** Members have committed different changes, after a restore of machines or two takeovers. One history must be chosen. */
+    public static final String HISTORY_FORKED = "xmppClusterHistoryForked";
+
     /** An operator has drained a node, and it does not accept connections. */
     public static final String PEER_DRAINING = "xmppClusterPeerDraining";
 

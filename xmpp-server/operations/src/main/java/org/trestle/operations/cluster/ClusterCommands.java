@@ -282,8 +282,12 @@ public final class ClusterCommands implements Subsystem {
     }
 
     private static NodeAddress address(String text, String usage) throws ConsoleException {
+        return address(text, CLUSTER_PORT, usage);
+    }
+
+    static NodeAddress address(String text, int defaultPort, String usage) throws ConsoleException {
         try {
-            NodeAddress address = NodeAddress.parse(text, CLUSTER_PORT);
+            NodeAddress address = NodeAddress.parse(text, defaultPort);
             IdnConverter.requireAscii(address.host());
             return address;
         } catch (IllegalArgumentException notAnAddress) {
@@ -324,7 +328,7 @@ public final class ClusterCommands implements Subsystem {
             return Confirmation.of("node " + former.name() + " (" + former.id()
                     + ") is not a member; it was removed at " + former.removed().truncatedTo(ChronoUnit.SECONDS));
         }
-        ClusterStatus.Peer peer = peer(name);
+        ClusterStatus.Peer peer = peer(cluster.status().peers(), name);
         if (peer.id().equals(cluster.self())) {
             return leave(request);
         }
@@ -346,8 +350,7 @@ public final class ClusterCommands implements Subsystem {
     }
 
     /** Finds a member by name, ID or ID prefix, address, or address and port. */
-    private ClusterStatus.Peer peer(String text) throws ConsoleException {
-        List<ClusterStatus.Peer> peers = cluster.status().peers();
+    static ClusterStatus.Peer peer(List<ClusterStatus.Peer> peers, String text) throws ConsoleException {
         List<ClusterStatus.Peer> found = peers.stream()
                 .filter(peer -> peer.name().equals(text)
                         || peer.id().value().startsWith(text)

@@ -5,10 +5,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Placement;
@@ -37,6 +40,9 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                     + "enable\" here, then \"xmpp cluster join\" on new nodes. Never do this if another "
                     + "node may come back: the result would be two separate clusters.";
 
+    private static final String RELOCATION_ADVICE =
+            "If the addresses of the nodes have changed, run \"xmpp cluster relocate NAME=ADDRESS…\" on each of them.";
+
     private static final OutputFields<ClusterReport> QUORUM = OutputFields.<ClusterReport>of()
             .with("up", OutputSchema.NUMBER, report -> report.status().votersUp())
             .with("voters", OutputSchema.NUMBER, report -> report.status().voters())
@@ -54,6 +60,20 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::limit)
             .with("alarm", OutputSchema.FLAG, ReplicatedStateMemoryUsage::alarm)
             .with("parts", OutputSchema.list(PART), ReplicatedStateMemoryUsage::parts);
+
+    private static final OutputFields<HistoryFork.Branch> BRANCH = OutputFields.<HistoryFork.Branch>of()
+            .with("nodes", OutputSchema.list(OutputSchema.TEXT), HistoryFork.Branch::names)
+            .with("entries", OutputSchema.NUMBER, HistoryFork.Branch::entries)
+            .with("time", OutputSchema.TEXT, HistoryFork.Branch::time);
+
+    private static final OutputFields<HistoryFork> HISTORIES = OutputFields.<HistoryFork>of()
+            .with("cause", OutputSchema.TEXT, fork -> fork.cause().name().toLowerCase(Locale.ROOT))
+            .with("own", BRANCH, HistoryFork::own)
+            .with("other", BRANCH, HistoryFork::other);
+
+    private static final OutputFields<Clone> CLONE = OutputFields.<Clone>of()
+            .with("of", OutputSchema.TEXT, Clone::original)
+            .with("host", OutputSchema.TEXT, Clone::host);
 
     /**
      * A member of the cluster.
@@ -119,6 +139,13 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             .with("quorum", QUORUM, report -> report)
             .with("notice", OutputSchema.TEXT, report -> report.status().notice())
             .optional("mayTakeOver", OutputSchema.FLAG, report -> Site.mayTakeOver(report.status()) ? true : null)
+            .optional("histories", HISTORIES, report -> report.status().fork())
+            .optional(
+                    "clones",
+                    OutputSchema.list(CLONE),
+                    report -> report.status().clones().isEmpty()
+                            ? null
+                            : report.status().clones())
             .optional("memory", MEMORY, report -> report.status().state())
             .with("peers", OutputSchema.list(MEMBER), ClusterReport::members)
             .withText(ClusterReport::text)
@@ -177,6 +204,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             }
         }
         advice(text);
+        copies(text);
         if (status.notice() != null) {
             text.append("Notice: ").append(status.notice()).append('\n');
         }
@@ -234,8 +262,21 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                 .append('\n'));
     }
 
+    private void copies(StringBuilder text) {
+        HistoryFork fork = status.fork();
+        if (fork != null) {
+            text.append("Histories: " + fork.summary() + "\n")
+                    .append("  this one:   " + fork.describe(fork.own()) + "\n")
+                    .append("  the other:  " + fork.describe(fork.other()) + "\n")
+                    .append("To continue, " + HistoryFork.REMEDY + ".\n");
+        }
+        for (Clone clone : status.clones()) {
+            text.append("Clone: " + CloneNotices.describe(clone, status) + ": " + CloneNotices.remedy(status) + ".\n");
+        }
+    }
+
     private void advice(StringBuilder text) {
-        if (lacksQuorum() && status.diskStalled()) {
+        if (lacksQuorum() && (status.diskStalled() || status.fork() != null || status.isClone())) {
             text.append("This node refuses logins.\n");
         } else if (lacksQuorum()) {
             text.append("This node cannot reach a majority of its cluster and refuses logins.");
@@ -258,12 +299,17 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                             .map(peer -> peer.cluster().port())
                             .orElse(5290))
                     .append(" is reachable on them.\n")
+                    .append(hasHeardNobody() ? RELOCATION_ADVICE + "\n" : "")
                     .append(Site.mayTakeOver(status) ? SiteCommands.TAKEOVER_ADVICE : RECOVERY_ADVICE)
                     .append('\n');
         } else if (!status.clustered()) {
             text.append("This node is not in a cluster: \"xmpp cluster initialize\" creates one, ")
                     .append("\"xmpp cluster join\" joins an existing one.\n");
         }
+    }
+
+    private boolean hasHeardNobody() {
+        return status.peers().stream().allMatch(peer -> peer.id().equals(status.self()) || peer.lastHeard() == null);
     }
 
     private boolean lacksQuorum() {
@@ -312,6 +358,12 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
         Duration lastContact = peer.lastHeard();
         if (peer.id().equals(status.self())) {
             return (lacksQuorum() ? "no quorum" : role(peer)) + ", this node";
+        }
+        if (status.hasDiverged(peer)) {
+            return "HAS ANOTHER HISTORY";
+        }
+        if (status.isClone()) {
+            return "refuses this clone";
         }
         String age = lastContact == null ? "never seen" : "seen " + DurationText.format(lastContact) + " ago";
         if (!peer.up()) {

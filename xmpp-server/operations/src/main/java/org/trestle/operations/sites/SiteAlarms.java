@@ -28,6 +28,9 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
     public List<Alarm> now() {
         Cluster cluster = analyzer.cluster();
         ClusterStatus status = cluster.status();
+        if (status.fork() != null) {
+            return List.of(); // The alarm for the two histories has the only useful remedy.
+        }
         List<FormerMember> former = recovery.formerMembers();
         if (!former.isEmpty()) {
             return List.of(notRejoined(former));

@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.SiteRecovery.FormerMember;
 import org.trestle.operations.sites.SiteFailure.Effect;
 import org.trestle.operations.sites.SiteFailure.Spread;
@@ -101,6 +102,14 @@ record SiteReport(
                 .toList();
     }
 
+    private String condition(FormerMember member) {
+        HistoryFork fork = status.fork();
+        if (fork != null && fork.other().names().contains(member.name())) {
+            return "has taken over too, and belongs to another cluster";
+        }
+        return member.fenced() ? "fenced" : "not reached, so it does not know of the takeover";
+    }
+
     private String text() {
         List<String> lines = new ArrayList<>();
         if (failures.isEmpty()) {
@@ -119,8 +128,12 @@ record SiteReport(
         }
         if (!former.isEmpty()) {
             lines.add("Former members that have not rejoined:");
-            former.forEach(member -> lines.add("  " + member.name() + " (" + member.address() + "): "
-                    + (member.fenced() ? "fenced" : "not reached, so it does not know of the takeover")));
+            former.forEach(
+                    member -> lines.add("  " + member.name() + " (" + member.address() + "): " + condition(member)));
+        }
+        HistoryFork fork = status.fork();
+        if (fork != null) {
+            lines.add("Histories: " + fork.describe() + ". To continue, " + HistoryFork.REMEDY + ".");
         }
         if (status.notice() != null) {
             lines.add("Notice: " + status.notice());

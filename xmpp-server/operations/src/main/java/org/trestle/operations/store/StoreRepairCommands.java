@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.console.Await;
@@ -60,6 +61,14 @@ final class StoreRepairCommands {
         lines.add("read " + result.records() + " records from this node's store; all checksums are correct");
         if (!result.matching().isEmpty()) {
             lines.add("its digests match the copy on " + names(result.matching()));
+        }
+        HistoryFork fork = cluster.status().fork();
+        if (fork != null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this node's store is intact (" + result.records() + " records), but cannot be compared with the "
+                            + "copy on " + String.join(", ", fork.other().names()) + ": " + fork.summary()
+                            + ". \"xmpp cluster status\" shows both, and how to choose one");
         }
         if (store.head() != null) {
             for (MemberReplicaHealth member : survey()) {

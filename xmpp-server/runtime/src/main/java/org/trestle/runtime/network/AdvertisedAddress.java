@@ -3,7 +3,9 @@ package org.trestle.runtime.network;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,8 @@ public final class AdvertisedAddress {
 
     /** The address that a member keeps and returns to. For a node that is alone, it is the latest choice. */
     private InetAddress home = LOOPBACK;
+
+    private final AtomicReference<@Nullable InetAddress> nextHome = new AtomicReference<>();
 
     private boolean homeMissing;
     private long missingSinceNanos;
@@ -82,6 +86,11 @@ public final class AdvertisedAddress {
         }
     }
 
+    /** Makes the next {@link #update} give up the present address for this one. Thread-safe. */
+    public void moveTo(InetAddress address) {
+        nextHome.set(address);
+    }
+
     /**
      * Chooses again, and returns whether the address has changed.
      *
@@ -92,6 +101,7 @@ public final class AdvertisedAddress {
             return false;
         }
         String before = choice.host();
+        home = Objects.requireNonNullElse(nextHome.getAndSet(null), home);
         if (!homeMissing) {
             missingSinceNanos = nowNanos;
         }

@@ -118,6 +118,8 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.SITE_NOT_REJOINED,
                     Alarm.WITNESS_LOG_FULL,
                     Alarm.PEER_DOUBLE,
+                    Alarm.PEER_CLONED,
+                    Alarm.HISTORY_FORKED,
                     Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
             case Alarm.BRIDGE_REFUSED ->
                 new DiagnosticFinding(Layer.LOGIN, Set.of(HealthCheckCategory.BRIDGES), text, alarm.remedy());

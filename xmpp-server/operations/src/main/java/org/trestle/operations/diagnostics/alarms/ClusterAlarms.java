@@ -7,13 +7,16 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.operations.cluster.CloneNotices;
 import org.trestle.operations.sites.Site;
 
-/** Raises alarms for unreachable members, stalled disks, duplicate members and the loss of quorum. */
+/** Raises alarms for unreachable members, stalled disks, duplicate members, clones, two histories and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
     /**
      * How long a member must be down before the remedy suggests removing it. A member that has been down for less time
@@ -34,14 +37,16 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         ClusterStatus status = cluster.status();
         startCommands.refresh(status.servers());
         List<Alarm> alarms = new ArrayList<>();
-        if (status.role() == NodeRole.NO_QUORUM && !(status.diskStalled() && status.failureTolerance() >= 0)) {
-            alarms.add(new Alarm(
-                    Alarm.QUORUM_LOST,
-                    "",
-                    "serviceUnavailable",
-                    "this node has no quorum and refuses connections: " + status.votersUp() + " of " + status.voters()
-                            + " nodes are up",
-                    quorumRemedy(status)));
+        addCopies(status, alarms);
+        if (status.isClone()) {
+            alarms.add(quorumLost("it is a clone", CloneNotices.remedy(status)));
+            return alarms;
+        }
+        if (status.role() == NodeRole.NO_QUORUM && status.fork() != null) {
+            alarms.add(quorumLost("other members have another history", HistoryFork.REMEDY));
+        } else if (status.role() == NodeRole.NO_QUORUM && !(status.diskStalled() && status.failureTolerance() >= 0)) {
+            alarms.add(
+                    quorumLost(status.votersUp() + " of " + status.voters() + " nodes are up", quorumRemedy(status)));
         }
         for (ClusterStatus.Peer peer : status.peers()) {
             if (peer.diskStalled()) {
@@ -53,7 +58,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                                 + (peer.up() ? "" : ", so the node refuses connections"),
                         "check its storage and its kernel log; \"xmpp cluster status\" on that node names the directory,"
                                 + " and the node recovers by itself when the disk works again"));
-            } else if (!peer.up() && !peer.id().equals(status.self())) {
+            } else if (!peer.up() && !peer.id().equals(status.self()) && !status.hasDiverged(peer)) {
                 alarms.add(new Alarm(
                         Alarm.PEER_MISSING,
                         peer.name(),
@@ -67,9 +72,33 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         return alarms;
     }
 
+    private static Alarm quorumLost(String cause, String remedy) {
+        return new Alarm(
+                Alarm.QUORUM_LOST,
+                "",
+                "serviceUnavailable",
+                "this node has no quorum and refuses connections: " + cause,
+                remedy);
+    }
+
+    private static void addCopies(ClusterStatus status, List<Alarm> alarms) {
+        HistoryFork fork = status.fork();
+        if (fork != null) {
+            alarms.add(new Alarm(Alarm.HISTORY_FORKED, "cluster", "error", fork.describe(), HistoryFork.REMEDY));
+        }
+        for (Clone clone : status.clones()) {
+            alarms.add(new Alarm(
+                    Alarm.PEER_CLONED,
+                    CloneNotices.nameOf(clone, status),
+                    "error",
+                    CloneNotices.describe(clone, status),
+                    CloneNotices.remedy(status)));
+        }
+    }
+
     private static String quorumRemedy(ClusterStatus status) {
         String notice = status.notice();
-        if (notice != null && !Site.of(status).isEmpty()) {
+        if (notice != null && (!Site.of(status).isEmpty() || status.failureTolerance() >= 0)) {
             return notice;
         }
         return "start the nodes that are down, and check that their cluster port is reachable; "
