@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -281,6 +283,48 @@ enum Fault {
         @Override
         void end(Environment scene, int node) {}
     },
+    SNAPSHOT("is killed, and restored from a snapshot of its disk that is 3 s old", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            scene.restoreSnapshots(node);
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException {
+            scene.cluster.node(node).start();
+        }
+    },
+    TWO_SNAPSHOTS("and another are killed, and restored from snapshots of their disks that are 3 s old", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            scene.restoreSnapshots(node, scene.another(node));
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            DOUBLE_KILL.end(scene, node);
+        }
+    },
+    CLONE("is cloned; the clone runs at another address until both it and the cluster report it", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            MachineSnapshot snapshot = MachineSnapshot.of(scene.cluster.node(node));
+            NodeProcess clone = snapshot.startClone(scene.network.address(254));
+            NodeProcess other = scene.cluster.node(node % 3 + 1);
+            try {
+                Await.untilTrue(
+                        Await.TIMEOUT,
+                        () -> other + " reports the clone",
+                        () -> scene.cluster.status(other).contains("Clone: "));
+            } finally {
+                clone.kill();
+            }
+            TestCluster.delete(snapshot.files());
+        }
+
+        @Override
+        void end(Environment scene, int node) {}
+    },
     DOUBLE_KILL("is killed, and another one second later; both are started again", false) {
         @Override
         void begin(Environment scene, int node) throws IOException, InterruptedException {
@@ -351,6 +395,20 @@ enum Fault {
         private void kill(int node) throws InterruptedException {
             history.write("director", cluster.node(node).name(), EventType.FAILS);
             cluster.node(node).kill();
+        }
+
+        private void restoreSnapshots(int... nodes) throws IOException, InterruptedException {
+            List<MachineSnapshot> snapshots = new ArrayList<>();
+            for (int node : nodes) {
+                snapshots.add(MachineSnapshot.of(cluster.node(node)));
+            }
+            pause(3_000);
+            for (int node : nodes) {
+                kill(node);
+            }
+            for (MachineSnapshot snapshot : snapshots) {
+                snapshot.restore();
+            }
         }
 
         private void freeze(int millis, int... nodes) throws IOException, InterruptedException {

@@ -99,6 +99,53 @@ final class UpgradeIT {
         assertCommandsAreKept(commands);
     }
 
+    /** The earlier release must read what the new one has written, and the new one must accept the gap in its own files. */
+    @Test
+    void aRollingUpgradeCanBeTakenBackUntilTheLastNodeAndThenRepeated() throws Exception {
+        Path earlier = ReleasedBuild.LAST.distribution();
+        form(earlier);
+        createRoom();
+        RestartTraffic traffic = closing.add(new RestartTraffic(cluster));
+        UserTrafficGenerator resumable = resumableUsers(List.of());
+        List<NodeProcess> upgraded = cluster.nodes().subList(0, 2);
+
+        restart(upgraded, NodeProcess.DISTRIBUTION, traffic);
+        awaitVersions(cluster.node(2), ReleasedBuild.LAST);
+        RestartTraffic.drain(cluster.node(3)); // This makes an upgraded node the leader.
+        cluster.addUser("frank", "frank");
+        cluster.node(3).command("node", "undrain");
+        cluster.awaitHealthy();
+
+        restart(upgraded, earlier, traffic);
+        for (NodeProcess node : upgraded) {
+            String versions = "Version of node1, node2, node3: " + ReleasedBuild.LAST.reportedVersion();
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> cluster.status(node),
+                    () -> cluster.status(node).contains(versions));
+            TestClient.login(node, "frank", "frank", "r").close();
+        }
+        StoreFaults.verifyCopies(cluster, 1);
+
+        restart(cluster.nodes(), NodeProcess.DISTRIBUTION, traffic);
+        awaitVersions(cluster.node(3), ReleasedBuild.LAST);
+        StoreFaults.verifyCopies(cluster, 2);
+        traffic.assertNothingLost("a downgrade");
+        assertNothingLost(resumable, resumable.exchanges());
+        assertDataIsKept();
+        assertRoomIsKept();
+        for (NodeProcess node : cluster.nodes()) {
+            assertEquals(List.of(), node.logged("has committed other log entries|is a clone|command rejected"));
+        }
+    }
+
+    private static void restart(List<NodeProcess> nodes, Path distribution, RestartTraffic traffic) throws Exception {
+        for (NodeProcess node : nodes) {
+            node.useDistribution(distribution);
+            traffic.restart(node);
+        }
+    }
+
     /** Version 0.2.0 ends resumable sessions in a drain, and can drop room messages and stanzas of call bridges when it stops without one. */
     @Test
     @Tag("extended")
