@@ -24,6 +24,7 @@ import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.ClusterConfig;
+import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.cluster.XmppServiceToggle;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
@@ -35,6 +36,7 @@ import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.doctor.WitnessChecks;
 import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.network.HostNetworkMonitor;
 import org.trestle.runtime.pki.PkiDirectory;
@@ -55,7 +57,8 @@ final class WitnessWiring {
     private static final Logger log = LoggerFactory.getLogger(WitnessWiring.class);
 
     /** A witness cannot remove other members, because it does not know which data only they have. */
-    private static final Set<String> CLUSTER_COMMANDS = Set.of("status", "fingerprint", "join", "form", "disable");
+    private static final Set<String> CLUSTER_COMMANDS =
+            Set.of("status", "fingerprint", "join", "form", "disable", "relocate");
 
     private static final String OTHER_COMMAND =
             "this node is a witness, which has only the commands that \"trestle help\" "
@@ -81,12 +84,17 @@ final class WitnessWiring {
         PkiFileResolver files = new PkiFileResolver(PkiDirectory.in(config.data()), () -> settings);
         Doctor doctor = doctor(options, cluster);
         started.add("doctor", doctor);
+        ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE);
+        MachineCommands machines = new MachineCommands(
+                cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
         CommandDispatcher commands = new CommandDispatcher(
                 Stream.concat(
-                                new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE)
-                                        .commands().stream()
-                                                .filter(command -> CLUSTER_COMMANDS.contains(
-                                                        command.path().get(2))),
+                                Stream.concat(
+                                                membership.commands().stream(),
+                                                CommandDefinition.bind(MachineCommands.definitions(), machines)
+                                                        .stream())
+                                        .filter(command -> CLUSTER_COMMANDS.contains(
+                                                command.path().get(2))),
                                 doctor.commands().stream())
                         .toList(),
                 OTHER_COMMAND);

@@ -56,8 +56,10 @@ public record HistoryFork(Cause cause, Branch own, Branch other) {
 
     /** Describes one of the two branches. */
     public String describe(Branch branch) {
-        String entries = String.join(", ", branch.names()) + (branch.nodes().size() == 1 ? " has " : " have ")
-                + branch.entries() + (branch.entries() == 1 ? " log entry" : " log entries");
+        String entries = String.join(", ", branch.names())
+                + (branch.nodes().size() == 1 ? " has " : " have ")
+                + branch.entries()
+                + (branch.entries() == 1 ? " log entry" : " log entries");
         Instant time = branch.time() == null ? null : branch.time().truncatedTo(ChronoUnit.SECONDS);
         return cause == Cause.TAKEOVERS
                 ? entries + " since the takeover at " + time

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.runtime.network.TestHosts.host;
 
+import io.netty.util.NetUtil;
 import org.junit.jupiter.api.Test;
 
 final class AdvertisedAddressTest {
@@ -75,6 +76,15 @@ final class AdvertisedAddressTest {
         assertEquals("192.0.2.5", address.host());
         assertTrue(address.update(TWO_NETWORKS, true, 7 * GRACE));
         assertEquals("10.0.0.5", address.host());
+    }
+
+    @Test
+    void aMemberThatIsToldItsNewAddressDoesNotWaitForTheOldOne() {
+        AdvertisedAddress address = restarted("10.0.0.5", host(UPLINK), true);
+        address.moveTo(NetUtil.createInetAddressFromIpAddressString("192.0.2.5"));
+        assertTrue(address.update(host(UPLINK), true, 1));
+        assertFalse(address.update(TWO_NETWORKS, true, 2 * GRACE));
+        assertEquals("192.0.2.5", address.host());
     }
 
     @Test
