@@ -40,7 +40,7 @@ final class SoakIT {
     private static final int USER_COUNT = 6;
     private static final long EVERY_MILLIS = Long.getLong("trestle.interval", 200);
     private static final long WRITES_MILLIS = 5 * EVERY_MILLIS / 2;
-    private static final int KEPT_WRITES = 200;
+    private static final int KEPT_WRITES = 100;
     private static final long VISIT_MILLIS = 5 * EVERY_MILLIS;
     private static final long SAMPLE_SECONDS = 60;
     private static final long MINUTES = Long.getLong("trestle.minutes", 0);

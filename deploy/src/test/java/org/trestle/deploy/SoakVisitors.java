@@ -22,12 +22,15 @@ final class SoakVisitors implements AutoCloseable {
 
     private static final String CALL_ID = "123000123";
     private static final int VISITS_PER_COMPONENT = 5;
+    private static final int LOCK_ROWS = 1024;
+    private static final int USED_LOCK_ROWS = 16;
 
     private final TestCluster cluster;
     private final String source;
     private final BridgeProcess bridge;
     private final Map<Activity, Integer> completed = Collections.synchronizedMap(new EnumMap<>(Activity.class));
     private int visits;
+    private int names;
 
     /** @param source the address from which the visitors reach the nodes */
     SoakVisitors(TestCluster cluster, String source) throws IOException {
@@ -46,7 +49,7 @@ final class SoakVisitors implements AutoCloseable {
 
     void visit() {
         NodeProcess node = cluster.nodes().get(++visits % cluster.nodes().size());
-        String name = "visitor" + visits;
+        String name = nextName();
         try {
             if (visits % VISITS_PER_COMPONENT == 1) {
                 useComponent(node, name);
@@ -56,6 +59,18 @@ final class SoakVisitors implements AutoCloseable {
             System.out.println("soak: " + name + " on " + node + " has failed: "
                     + String.valueOf(failure.getMessage()).lines().findFirst().orElse(""));
         }
+    }
+
+    /**
+     * The store's optimistic locks are 1,024 rows, among which it hashes the accounts. These names share a few of them,
+     * because filling them all would look like a leak for hours.
+     */
+    private String nextName() {
+        String name;
+        do {
+            name = "visitor" + ++names;
+        } while (Math.floorMod((name + "@" + TestCluster.DOMAIN).hashCode(), LOCK_ROWS) >= USED_LOCK_ROWS);
+        return name;
     }
 
     private void useAccount(NodeProcess node, String name) throws IOException {
