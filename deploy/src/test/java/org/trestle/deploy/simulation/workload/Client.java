@@ -22,6 +22,8 @@ final class Client extends StreamPeer {
 
     private record Outgoing(String xml, History.@Nullable Sent sent) {}
 
+    static final String JOIN_ID = "join";
+
     private final String user;
     private final @Nullable String room;
     private final Inbox inbox;
@@ -167,13 +169,27 @@ final class Client extends StreamPeer {
         unacknowledged.clear();
         if (room != null) {
             history.record(name, node(), EventType.JOINS, Workload.ROOM);
-            unsent.addFirst(new Outgoing(
-                    "<presence to='" + room + "/" + name + "'><x xmlns='http://jabber.org/protocol/muc'>"
-                            + "<history maxstanzas='0'/></x></presence>",
-                    null));
+            unsent.addFirst(new Outgoing(joinRequest(), null));
         }
         unsent.addFirst(new Outgoing("<presence/>", null));
         goOnline();
+    }
+
+    private String joinRequest() {
+        return "<presence id='" + JOIN_ID + "' to='" + room + "/" + name
+                + "'><x xmlns='http://jabber.org/protocol/muc'>" + "<history maxstanzas='0'/></x></presence>";
+    }
+
+    void join() {
+        world.after(100, 200, () -> send(joinRequest(), null));
+    }
+
+    /** Accepts the defaults for the room, which this client has created. */
+    void unlockRoom() {
+        send(
+                "<iq type='set' id='unlock' to='" + room + "'><query xmlns='http://jabber.org/protocol/muc#owner'>"
+                        + "<x xmlns='jabber:x:data' type='submit'/></query></iq>",
+                null);
     }
 
     private void resumed(Element resumed) {

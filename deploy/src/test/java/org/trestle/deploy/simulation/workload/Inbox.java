@@ -50,8 +50,14 @@ final class Inbox {
         if (type.isEmpty()) {
             Element status = presence.child("status", presence.namespace());
             peer.statuses.put(from, status == null ? "" : status.text());
+            if (peer instanceof Client client && presence.toString().contains("code='201'")) {
+                client.unlockRoom();
+            }
         } else if (type.equals("error") && peer instanceof Client client) {
             client.ownStatuses.remove(from, presence.attribute("id")); // The room has refused this status.
+            if (Client.JOIN_ID.equals(presence.attribute("id"))) {
+                client.join(); // Another client has just created the room.
+            }
         } else if (type.equals("subscribe") && Workload.APPROVE.equals(presence.attribute("id"))) {
             peer.send("<presence type='subscribed' to='" + from + "'/>", null);
         } else if (type.equals("unavailable") && from.startsWith(Workload.ROOM + "@") && !peer.isStopped()) {

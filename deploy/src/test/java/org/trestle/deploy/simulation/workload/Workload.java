@@ -109,12 +109,7 @@ public final class Workload {
         world.timers().advance(Duration.ofMillis(20));
         peers.get(0).start();
         if (hasRoom) {
-            clients.get(0)
-                    .send(
-                            "<iq type='set' id='unlock' to='" + room
-                                    + "'><query xmlns='http://jabber.org/protocol/muc#owner'>"
-                                    + "<x xmlns='jabber:x:data' type='submit'/></query></iq>",
-                            null);
+            clients.get(0).unlockRoom();
             world.timers().advanceUntil(clients.get(0)::isSettled, Duration.ofSeconds(5));
         }
         peers.stream().skip(1).forEach(Peer::start);

@@ -83,6 +83,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     private final LogDeliveryQueue queue;
     private final Predicate<Stanza> isAllowed;
     private final List<Consumer<String>> endListeners = new CopyOnWriteArrayList<>();
+    private final Object lock = new Object();
     private final Map<String, Session> sessions = new HashMap<>();
     private long bytes;
 
@@ -134,22 +135,27 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     /** Returns whether the session has a connection, or may still get another one. */
-    public synchronized boolean isAlive(String id) {
-        Session session = sessions.get(id);
-        return newestConnection(id) != null
-                || (session == null ? secondsSinceStart : session.secondsWithoutConnection) < RECONNECT_TIMEOUT_SECONDS;
+    public boolean isAlive(String id) {
+        synchronized (lock) {
+            Session session = sessions.get(id);
+            return newestConnection(id) != null
+                    || (session == null ? secondsSinceStart : session.secondsWithoutConnection)
+                            < RECONNECT_TIMEOUT_SECONDS;
+        }
     }
 
     /** Returns the position of the first kept stanza that follows this one, or null if there is none. */
-    public synchronized @Nullable StanzaPosition firstAfter(String id, StanzaPosition position) {
-        Session session = sessions.get(id);
-        return session == null
-                ? null
-                : session.kept.stream()
-                        .map(KeptStanza::position)
-                        .filter(each -> each.isAfter(position))
-                        .findFirst()
-                        .orElse(null);
+    public @Nullable StanzaPosition firstAfter(String id, StanzaPosition position) {
+        synchronized (lock) {
+            Session session = sessions.get(id);
+            return session == null
+                    ? null
+                    : session.kept.stream()
+                            .map(KeptStanza::position)
+                            .filter(each -> each.isAfter(position))
+                            .findFirst()
+                            .orElse(null);
+        }
     }
 
     /** Returns the session's newest connection if this node has it, and otherwise null. */
@@ -174,21 +180,23 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
      *
      * @param author see {@link Endpoint#deliverFromLog(Stanza, LogPosition, Jid)}
      */
-    public synchronized void sendFromLog(String id, Stanza stanza, long entry, @Nullable Jid author) {
-        Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
-        updateReceiver(id, session);
-        session.last = session.last.next(entry);
-        KeptStanza next = new KeptStanza(stanza, session.last, author);
-        session.kept.add(next);
-        resize(session, stanza.footprint());
-        if (session.receiver != null) {
-            deliver(session.receiver, List.of(next));
-        }
-        while (bytes > MAX_BYTES) {
-            Session largest = Collections.max(sessions.values(), Comparator.comparingLong(each -> each.bytes));
-            KeptStanza oldest = largest.kept.remove();
-            largest.lastDiscarded = oldest.position;
-            resize(largest, -oldest.stanza.footprint());
+    public void sendFromLog(String id, Stanza stanza, long entry, @Nullable Jid author) {
+        synchronized (lock) {
+            Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
+            updateReceiver(id, session);
+            session.last = session.last.next(entry);
+            KeptStanza next = new KeptStanza(stanza, session.last, author);
+            session.kept.add(next);
+            resize(session, stanza.footprint());
+            if (session.receiver != null) {
+                deliver(session.receiver, List.of(next));
+            }
+            while (bytes > MAX_BYTES) {
+                Session largest = Collections.max(sessions.values(), Comparator.comparingLong(each -> each.bytes));
+                KeptStanza oldest = largest.kept.remove();
+                largest.lastDiscarded = oldest.position;
+                resize(largest, -oldest.stanza.footprint());
+            }
         }
     }
 
@@ -230,24 +238,28 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     /** Records that the connector has closed this connection deliberately. If it was the last one, the session ends at once. */
-    public synchronized void endedByPeer(Endpoint connection) {
-        Session session = sessions.get(connection.sessionId());
-        if (session != null) {
-            session.endedConnection = connection.id();
+    public void endedByPeer(Endpoint connection) {
+        synchronized (lock) {
+            Session session = sessions.get(connection.sessionId());
+            if (session != null) {
+                session.endedConnection = connection.id();
+            }
         }
     }
 
     @Override
-    public synchronized void attached(ComponentConnectionEntry connection) {
-        String id = sessionOf(connection.domain(), connection.connection());
-        if (isSession(id)) {
-            Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
-            session.secondsWithoutConnection = 0;
-            updateReceiver(id, session);
-            // A position beyond the log's end comes from a cluster that has since been replaced.
-            Endpoint here = endpoints.get(connection.connection());
-            if (here instanceof Connection added && added.reportedPosition().index() > connection.index()) {
-                here.close(STANZAS_MISSED);
+    public void attached(ComponentConnectionEntry connection) {
+        synchronized (lock) {
+            String id = sessionOf(connection.domain(), connection.connection());
+            if (isSession(id)) {
+                Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
+                session.secondsWithoutConnection = 0;
+                updateReceiver(id, session);
+                // A position beyond the log's end comes from a cluster that has since been replaced.
+                Endpoint here = endpoints.get(connection.connection());
+                if (here instanceof Connection added && added.reportedPosition().index() > connection.index()) {
+                    here.close(STANZAS_MISSED);
+                }
             }
         }
     }
@@ -261,12 +273,14 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     /** Returns whether the session has ended with this connection. */
-    private synchronized boolean removeConnection(String id, String connection) {
-        Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
-        updateReceiver(id, session);
-        boolean hasEnded = session.endedConnection.equals(connection) && newestConnection(id) == null;
-        session.secondsWithoutConnection = hasEnded ? RECONNECT_TIMEOUT_SECONDS : 0;
-        return hasEnded;
+    private boolean removeConnection(String id, String connection) {
+        synchronized (lock) {
+            Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
+            updateReceiver(id, session);
+            boolean hasEnded = session.endedConnection.equals(connection) && newestConnection(id) == null;
+            session.secondsWithoutConnection = hasEnded ? RECONNECT_TIMEOUT_SECONDS : 0;
+            return hasEnded;
+        }
     }
 
     /** Applies the timeouts. Called about once a second while this node serves. */
@@ -275,22 +289,24 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     /** Returns the sessions whose connectors have not returned in time. */
-    private synchronized List<String> countSecond() {
-        secondsSinceStart = Math.min(secondsSinceStart + 1, RECONNECT_TIMEOUT_SECONDS);
-        List<String> ended = new ArrayList<>();
-        for (Map.Entry<String, Session> each : List.copyOf(sessions.entrySet())) {
-            String id = each.getKey();
-            Session session = each.getValue();
-            if (newestConnection(id) != null) {
-                session.secondsWithoutConnection = 0;
-            } else if (++session.secondsWithoutConnection == RECONNECT_TIMEOUT_SECONDS) {
-                ended.add(id);
-            } else if (session.secondsWithoutConnection
-                    > (session.kept.isEmpty() ? RECONNECT_TIMEOUT_SECONDS : RETENTION_SECONDS)) {
-                resize(session, -session.bytes);
-                sessions.remove(id);
+    private List<String> countSecond() {
+        synchronized (lock) {
+            secondsSinceStart = Math.min(secondsSinceStart + 1, RECONNECT_TIMEOUT_SECONDS);
+            List<String> ended = new ArrayList<>();
+            for (Map.Entry<String, Session> each : List.copyOf(sessions.entrySet())) {
+                String id = each.getKey();
+                Session session = each.getValue();
+                if (newestConnection(id) != null) {
+                    session.secondsWithoutConnection = 0;
+                } else if (++session.secondsWithoutConnection == RECONNECT_TIMEOUT_SECONDS) {
+                    ended.add(id);
+                } else if (session.secondsWithoutConnection
+                        > (session.kept.isEmpty() ? RECONNECT_TIMEOUT_SECONDS : RETENTION_SECONDS)) {
+                    resize(session, -session.bytes);
+                    sessions.remove(id);
+                }
             }
+            return ended;
         }
-        return ended;
     }
 }
