@@ -9,6 +9,7 @@ import static org.trestle.node.BackupTerminal.assertContains;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
@@ -25,6 +26,8 @@ import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.store.replica.StoreLimits;
@@ -174,6 +177,21 @@ final class BackupProceduresTest {
         assertContains("Access would return for " + named, run(1, lift));
         run(0, lift + " --force");
         assertEquals(granted, values(table));
+    }
+
+    @Test
+    void thePreviewNamesAFormerMemberOfASpace() throws IOException {
+        node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        run(0, "space add Team --call-id 4711");
+        String space = new MeetingSpaceStore(node.tables, new SecureRandom())
+                .findByCallId("4711")
+                .id();
+        SpaceAccessEditor editor = new SpaceAccessEditor(node.cluster(), new SecureRandom());
+        editor.addMember(space, SAM).toCompletableFuture().join();
+        run(0, "backup snapshot noon");
+        editor.removeMember(space, SAM).toCompletableFuture().join();
+        assertContains(
+                "former members and access methods of spaces: " + SAM + " in 4711", run(1, "backup rollback noon"));
     }
 
     private List<String> values(String table) {

@@ -27,6 +27,7 @@ final class AccessChanges {
         JITSI_TOKEN("old settings for Jitsi's tokens"),
         DELETED_SPACE("links of deleted spaces"),
         SPACE_LINK("old links and passcodes of spaces"),
+        SPACE_ACCESS("former members and access methods of spaces"),
         GROUP_MEMBER("former members of groups"),
         ROOM_AFFILIATION("former affiliations and banned users");
 

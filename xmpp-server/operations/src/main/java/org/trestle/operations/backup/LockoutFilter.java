@@ -211,6 +211,8 @@ final class LockoutFilter {
             returning.add(Kind.DELETED_SPACE, SavedSpaceRows.joinId(saved));
             return List.of(op);
         }
+        SavedSpaceRows.returningAccess(current, saved)
+                .forEach(name -> returning.add(Kind.SPACE_ACCESS, name + " in " + SavedSpaceRows.joinId(saved)));
         byte[] kept = SavedSpaceRows.withSecretsOf(current, saved);
         return kept == null || isLifted(Kind.SPACE_LINK, SavedSpaceRows.joinId(saved))
                 ? List.of(op)

@@ -3,6 +3,7 @@ package org.trestle.feature.calls.space;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Row;
 
@@ -16,6 +17,22 @@ public final class SavedSpaceRows {
     public static String joinId(Row row) {
         MeetingSpace space = MeetingSpaceStore.decode(row);
         return space == null ? row.key() : space.joinId();
+    }
+
+    /** Returns the members and the access methods that only the saved space has. */
+    public static List<String> returningAccess(Row current, Row saved) {
+        MeetingSpace now = MeetingSpaceStore.decode(current);
+        MeetingSpace before = MeetingSpaceStore.decode(saved);
+        if (now == null || before == null) {
+            return List.of();
+        }
+        return Stream.concat(
+                        before.members().stream()
+                                .filter(member -> !now.members().contains(member)),
+                        before.accessMethods().stream()
+                                .filter(method -> now.accessMethod(method.id()) == null)
+                                .map(method -> method.values().getOrDefault(MeetingSpaceField.CALL_ID, method.id())))
+                .toList();
     }
 
     /** Returns the saved space with the current link secrets and passcodes, or null if it has them already. */
