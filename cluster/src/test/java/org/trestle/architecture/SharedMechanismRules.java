@@ -3,6 +3,7 @@ package org.trestle.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.LinkedHashMap;
@@ -43,9 +44,39 @@ final class SharedMechanismRules {
             .callMethod(ClusterStatus.class, "leader")
             .because("the leader may have XMPP disabled, and ClusterTask then lets another node act");
 
-    static final List<ArchRule> ALL = List.of(BOUNDED_MAPS, CONDITIONAL_COMMITS, LEADER_TASKS);
+    /** The code that may read the machine's wall clock. None of it dates or expires the cluster's data. */
+    private static final String MACHINE_CLOCK_USERS = String.join(
+            "|",
+            // The clock itself, and the assembly of a node, which passes it to the cluster.
+            "cluster.time.SystemTimers|node.NodeRuntime|node.WitnessWiring",
+            // Atomix requires dates in its configurations, and compares its heartbeats with the wall clock.
+            "cluster.raft.(MembershipChange|LightweightHeartbeats)",
+            // Programs that are no members, and commands that run without a node.
+            "(edge|bridge|turn)\\..*|node.TurnMain|operations.diagnostics.doctor.StartupDiagnosis",
+            // Checks of what another program would accept now, and the Date header.
+            "operations.diagnostics.(outside\\..*|probe.ComponentPortProbe)|net.RemoteServerTrustManager|net.http.ResponseWriter",
+            // Certificates that an operator supplies or creates on this machine, and the one for an ACME challenge.
+            "admin.certificates.(PkiCommands|TlsIdentityArgumentLoader)|runtime.pki.Certificates",
+            "operations.certificates.acme.AcmeChallengeKeyManager");
+
+    static final ArchRule CLUSTER_TIME = noClasses()
+            .that()
+            .haveNameNotMatching("org.trestle.(" + MACHINE_CLOCK_USERS + ")(\\$.*)?")
+            .should()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "the machine's wall clock is read", access -> isMachineClock(access.getTarget())))
+            .because("Timers.now is the cluster time, which no single clock can move");
+
+    static final List<ArchRule> ALL = List.of(BOUNDED_MAPS, CONDITIONAL_COMMITS, LEADER_TASKS, CLUSTER_TIME);
 
     private SharedMechanismRules() {}
+
+    private static boolean isMachineClock(AccessTarget target) {
+        return target.getFullName()
+                .matches("java.lang.System.currentTimeMillis\\(\\)|java.time.\\w+.(now|system\\w*)\\(.*"
+                        + "|java.util.(Date.<init>\\(\\)|Calendar.getInstance.*)|java.security.cert.X509Certificate.checkValidity\\(\\)"
+                        + "|org.trestle.cluster.time.SystemTimers.<init>.*");
+    }
 
     private static boolean countsAttempts(JavaClass type) {
         return type.getFields().stream()

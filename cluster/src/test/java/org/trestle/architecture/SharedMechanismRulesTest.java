@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Tables;
@@ -21,6 +23,8 @@ final class SharedMechanismRulesTest {
         static final int MAX_ATTEMPTS = 3;
 
         final Map<String, String> cache = new LinkedHashMap<>(16, 0.75f, true);
+
+        final Supplier<Instant> clock = Instant::now;
 
         boolean retries(FeatureServices services, Tables.Outcome outcome) {
             return services.role() == NodeRole.LEADER && !outcome.applied();

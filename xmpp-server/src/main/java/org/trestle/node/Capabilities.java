@@ -41,6 +41,7 @@ import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.schedule.BackupScheduleCapability;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
+import org.trestle.operations.clock.ClockCommands;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
@@ -107,6 +108,10 @@ public final class Capabilities {
                             new ClusterCommands(node.cluster(), core.membership, core.pkiFiles, core.services.xmpp)),
             commands(MachineCommands::definitions, (node, core) -> core.machineCommands()),
 
+            commands(
+                    ClockCommands::definitions,
+                    (node, core) -> new ClockCommands(
+                            node.cluster(), core.runtime.cluster.time(), core.runtime.store.dateRepair())),
             // Accounts, rooms and the settings of the XMPP features.
             commands(
                     UserCommands::definitions,

@@ -78,6 +78,7 @@ final class NodeAuthentication {
                 authorities,
                 new AccountSaslMechanisms.Keys(passwords, derivation, clusterKey, accounts.tokens()),
                 settings::anonymous,
+                runtime.timers::now,
                 runtime.metrics);
         mechanisms = Suppliers.memoize(() -> hooks.extended(core));
     }

@@ -10,7 +10,6 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.turn.ClusterRelayRegistry;
-import org.trestle.operations.diagnostics.doctor.ClockCheck;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor;
@@ -55,8 +54,7 @@ final class NodeDiagnostics implements AutoCloseable {
             CallBridges callBridges,
             LoginJournal journal,
             BridgeLoginRecoveryTracker resolvedRefusals,
-            BooleanSupplier serving,
-            ClockCheck clocks) {
+            BooleanSupplier serving) {
         threads.allowCoreThreadTimeOut(true);
         ClusterQuery clusterQuery = new ClusterQuery(cluster);
         ClusterDnsTopologyProvider topologySource =
@@ -74,7 +72,7 @@ final class NodeDiagnostics implements AutoCloseable {
                 serving,
                 watch::bridgesConnected,
                 threads));
-        this.hostChecks = new HostChecks(() -> HostResources.now(config.data()), clocks);
+        this.hostChecks = new HostChecks(() -> HostResources.now(config.data()));
     }
 
     Executor threads() {

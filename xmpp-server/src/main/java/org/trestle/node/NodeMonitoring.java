@@ -9,11 +9,11 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
+import org.trestle.operations.clock.ClockAlarms;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.operations.diagnostics.alarms.BackgroundTaskAlarms;
 import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
 import org.trestle.operations.diagnostics.alarms.CertificateAlarms;
-import org.trestle.operations.diagnostics.alarms.ClockAlarms;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
 import org.trestle.operations.diagnostics.alarms.ConfiguredLimitAlarms;
 import org.trestle.operations.diagnostics.alarms.ExternalTurnAlarms;
@@ -23,7 +23,6 @@ import org.trestle.operations.diagnostics.alarms.RelayAlarms;
 import org.trestle.operations.diagnostics.alarms.ResourceBudgetAlarms;
 import org.trestle.operations.diagnostics.alarms.ServiceNotRunningAlarms;
 import org.trestle.operations.diagnostics.doctor.AddressChecks;
-import org.trestle.operations.diagnostics.doctor.ClockCheck;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.journal.Journal;
 import org.trestle.operations.diagnostics.metrics.AlarmMetrics;
@@ -41,7 +40,6 @@ import org.trestle.operations.store.StoreAlarms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.logs.LogBuffer;
 import org.trestle.runtime.process.ReverseOrderCloser;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's monitoring: alarms, load statistics, the cluster journal and on-demand diagnostics. */
@@ -72,7 +70,6 @@ final class NodeMonitoring {
         logBuffer = new LogBuffer();
         started.add("log buffer", logBuffer);
         logBuffer.start();
-        ClockCheck clocks = new ClockCheck(config.node().name(), new ClusterQuery(cluster), timers::now);
         BridgeLoginRecoveryTracker resolvedRefusals =
                 new BridgeLoginRecoveryTracker(access.callBridges, cluster.directory(), timers::now);
         addresses = new AddressChecks(
@@ -100,7 +97,7 @@ final class NodeMonitoring {
                                 timers::now),
                         externalRelayAlarms,
                         addresses,
-                        new ClockAlarms(clocks, timers::nanos),
+                        new ClockAlarms(cluster, cluster.time(), runtime.store.dateRepair()::futureDate),
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
                         new ServiceNotRunningAlarms(
                                 config.node().name(), services.xmpp::enabled, services.turn::startFailure),
@@ -128,8 +125,7 @@ final class NodeMonitoring {
                 access.callBridges,
                 services.journal,
                 resolvedRefusals,
-                () -> services.xmpp.status().running() && !services.service.refusesClients(),
-                clocks);
+                () -> services.xmpp.status().running() && !services.service.refusesClients());
         started.add("diagnosis", diagnosis);
         reachability = new ReachabilityCheckWiring(options, runtime, services, diagnosis.threads());
         scraper = scraper(config, runtime, services, alarms);

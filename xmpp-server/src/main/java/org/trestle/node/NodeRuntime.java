@@ -98,7 +98,7 @@ final class NodeRuntime {
         started.add("uncaught exceptions", new UncaughtExceptions(new BackgroundTaskHealth("threads", metrics)));
         // A timer task that throws raises an alarm. A periodic task is not scheduled again after an exception, so the
         // alarm stays until the node is restarted.
-        timers = new SystemTimers(loop, new BackgroundTaskHealth("timers", metrics)::failed);
+        Timers machine = new SystemTimers(loop, new BackgroundTaskHealth("timers", metrics)::failed);
 
         CommittedStoreWriteDispatcher records =
                 new CommittedStoreWriteDispatcher(config.data().resolve(STORE_DIRECTORY));
@@ -110,7 +110,7 @@ final class NodeRuntime {
                 options.cluster().settings(config).withTables(Capability.catalogOf(Capabilities.declarations())),
                 loops,
                 loop,
-                timers,
+                machine,
                 new AtomixLogFactory(),
                 metrics,
                 records);
@@ -120,6 +120,7 @@ final class NodeRuntime {
         TurnTls.load();
         Capabilities.commands(); // The result is unused; the call preloads the classes of all console commands.
         cluster = await(opening);
+        timers = cluster.timers();
         started.add("cluster", () -> await(cluster.close()));
         NodeAddressUpdater.follow(config.node(), network, cluster);
         started.add("disk stall detection", watchDisks(options, cluster, records));

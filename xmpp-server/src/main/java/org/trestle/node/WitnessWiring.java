@@ -7,7 +7,6 @@ import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -22,6 +21,7 @@ import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.operations.clock.ClockAlarms;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.cluster.MachineCommands;
@@ -29,7 +29,6 @@ import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.cluster.XmppServiceToggle;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
 import org.trestle.operations.diagnostics.alarms.MemberStartCommandCache;
-import org.trestle.operations.diagnostics.doctor.ClockCheck;
 import org.trestle.operations.diagnostics.doctor.Doctor;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
@@ -47,7 +46,6 @@ import org.trestle.runtime.process.DataDirectoryLock;
 import org.trestle.runtime.process.NativeLibraryDirectory;
 import org.trestle.runtime.process.ReverseOrderCloser;
 import org.trestle.runtime.process.StartException;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.ConsoleServer;
@@ -113,10 +111,9 @@ final class WitnessWiring {
         return Doctor.ofWitness(List.of(
                 new WitnessChecks(List.of(
                         new ClusterAlarms(cluster, new MemberStartCommandCache(cluster, options.startCommand())),
-                        new WitnessAlarms(cluster))),
-                new HostChecks(
-                        () -> HostResources.now(config.data()),
-                        new ClockCheck(config.node().name(), new ClusterQuery(cluster), Instant::now))));
+                        new WitnessAlarms(cluster),
+                        new ClockAlarms(cluster, cluster.time(), () -> null))),
+                new HostChecks(() -> HostResources.now(config.data()))));
     }
 
     /** The other members would count on this node's copies of archives and files, which a witness does not serve. */

@@ -120,7 +120,7 @@ final class XmppAndTurnWiring {
         started.add("turn meters", new TurnMeters(turn, runtime.metrics));
         queryExecutor = LoginMechanisms.newQueryExecutor();
         started.add("session queries", queryExecutor::shutdownNow);
-        journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
+        journal = new LoginJournal(queryExecutor, () -> timers.now().toEpochMilli());
         outsideTraffic = new ExternalTrafficTracker(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
         edges = new EdgeService(new EdgeService.Dependencies(

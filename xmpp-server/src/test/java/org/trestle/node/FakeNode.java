@@ -86,6 +86,7 @@ import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.acme.FakeAcme;
 import org.trestle.operations.certificates.usage.FakeCertificateUses;
+import org.trestle.operations.clock.ClockCommands;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
@@ -472,6 +473,12 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
         fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this));
         fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));
+        fakes.addCommands(
+                ClockCommands.definitions(),
+                new ClockCommands(
+                        cluster(),
+                        new FakeClusterTime(cluster()),
+                        FakeStore.store(cluster()).dateRepair()));
         fakes.addCommands(
                 UserCommands.definitions(), new UserCommands(cluster(), accounts, settings(), store::storedDataOf));
         GroupSyncTask groupSync = new GroupSyncTask(

@@ -56,7 +56,7 @@ final class FakeStore {
         };
     }
 
-    private static ReplicatedStore store(Cluster cluster) {
+    static ReplicatedStore store(Cluster cluster) {
         return new ReplicatedStore(
                 new CommittedStoreWriteDispatcher(null), cluster, new FrozenTimers(), new SimpleMeterRegistry());
     }

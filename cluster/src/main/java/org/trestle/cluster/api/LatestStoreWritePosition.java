@@ -84,7 +84,7 @@ public final class LatestStoreWritePosition {
         return sequence;
     }
 
-    /** Returns the time of the last record in milliseconds since 1970. It never decreases. */
+    /** Returns the time of the last record in milliseconds since 1970. Only a {@link StoreTimeRewind} lowers it. */
     public long time() {
         return time;
     }

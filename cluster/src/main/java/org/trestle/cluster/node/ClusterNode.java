@@ -23,6 +23,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ClusterTime;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.HistoryFork;
@@ -37,6 +38,9 @@ import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.clock.ClockFile;
+import org.trestle.cluster.clock.ClockSynchronizer;
+import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.AdmissionProtocol;
@@ -70,18 +74,23 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     private final MembershipCommands commands;
     private final SiteRecoveryCommands siteRecovery;
     private final ExecutorService files;
+    private final ClockSynchronizer time;
     private volatile boolean closed;
 
     private ClusterNode(
             ClusterNodeDependencies components,
             LocalJoinLeaveOperations host,
             ExecutorService files,
+            ClusterClock clock,
             CrashPoint crashes) {
         this.components = components;
         this.declaredTables =
                 components.tables().withCatalog(components.settings().tables()).declaredOnly();
         this.host = host;
         this.files = files;
+        this.time = new ClockSynchronizer(
+                clock, this, this::voters, new ClockFile(components.settings().data(), clock, files)::save);
+        host.beforeJoining(time::reset);
         this.commands = new MembershipCommands(host, components.links().nonMemberClient(), components.trust(), crashes);
         this.siteRecovery =
                 new SiteRecoveryCommands(host, commands, components.links().nonMemberClient(), components.rpc());
@@ -96,6 +105,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
      * @param loops the clients' event loops, which also carry stanzas between nodes; the control plane has its own
      *     threads
      * @param loop the event loop in {@code loops} that notifies listeners; preferably the one that runs {@code timers}
+     * @param timers the machine's clock, from which {@link #timers} are derived
      * @param records receives the bulk data of committed changes, possibly before this method completes
      */
     public static CompletionStage<ClusterNode> open(
@@ -106,13 +116,14 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
             ReplicatedLogFactory engine,
             MeterRegistry metrics,
             CommittedStoreWriteSink records) {
+        ClusterClock clock = new ClusterClock(timers, ClockFile.read(settings.data()));
         return open(
                 settings,
                 loop,
-                timers,
+                clock,
                 engine,
                 metrics,
-                new NettyTransportFactory(loops, timers, metrics),
+                new NettyTransportFactory(loops, clock, metrics),
                 CrashPoint.NONE,
                 records);
     }
@@ -120,7 +131,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     static CompletionStage<ClusterNode> open(
             ClusterSettings settings,
             EventLoop loop,
-            Timers timers,
+            ClusterClock timers,
             ReplicatedLogFactory engine,
             MeterRegistry metrics,
             TransportFactory links,
@@ -133,7 +144,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         });
         LocalJoinLeaveOperations host =
                 new LocalJoinLeaveOperations(settings, loop, timers, engine, metrics, links, files, crashes, records);
-        ClusterNode node = new ClusterNode(host.components(), host, files, crashes);
+        ClusterNode node = new ClusterNode(host.components(), host, files, timers, crashes);
         CompletionStage<ClusterNode> opened = CompletableFuture.supplyAsync(() -> node.prepare(), files)
                 .thenCompose(host::start)
                 .thenCompose(open -> node.begin());
@@ -161,7 +172,15 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         }
     }
 
+    private List<NodeId> voters() {
+        return status().peers().stream()
+                .filter(ClusterStatus.Peer::voting)
+                .map(ClusterStatus.Peer::id)
+                .toList();
+    }
+
     private CompletionStage<ClusterNode> begin() {
+        time.start();
         components.serving().listen(serves -> {
             if (serves) {
                 components.files().execute(this::replicateCa);
@@ -422,6 +441,15 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         return siteRecovery;
     }
 
+    /** Returns timers whose date and time are those of the cluster. Every part of a node must use them. */
+    public Timers timers() {
+        return components.timers();
+    }
+
+    public ClusterTime time() {
+        return time;
+    }
+
     /** Returns the threads that read and write the log and its snapshots. */
     public List<Thread> logThreads() {
         return host.log().diskThreads();
@@ -438,6 +466,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     /** Stops this node gracefully. It no longer serves, and all acknowledged data is on disk. */
     public CompletionStage<Void> close() {
         closed = true;
+        time.close();
         siteRecovery.close();
         return host.stop().whenComplete((done, failure) -> {
             components.links().close();

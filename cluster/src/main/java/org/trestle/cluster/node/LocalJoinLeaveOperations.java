@@ -68,6 +68,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
     private final CommittedStoreWriteSink records;
     private final SecureRandom random = new SecureRandom();
     private volatile Supplier<@Nullable TlsCredential> services = () -> null;
+    private volatile Runnable beforeJoining = () -> {};
     private volatile @Nullable LocalClusterMember currentMember;
     private volatile @Nullable NodeId last;
     private volatile @Nullable String notice;
@@ -128,6 +129,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
 
     void services(Supplier<@Nullable TlsCredential> certificate) {
         services = certificate;
+    }
+
+    /** Sets a task that runs when this node has closed its former log, and is about to open that of another cluster. */
+    void beforeJoining(Runnable task) {
+        beforeJoining = task;
     }
 
     MembershipRequestHandler requests() {
@@ -365,6 +371,9 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
     public CompletionStage<Void> start(ReplicatedLogFactory.Start startMode) {
         if (currentMember != null) {
             return CompletableFuture.completedFuture(null);
+        }
+        if (startMode == ReplicatedLogFactory.Start.JOIN) {
+            beforeJoining.run();
         }
         return LocalClusterMember.open(components, requests, startMode).thenAccept(opened -> currentMember = opened);
     }

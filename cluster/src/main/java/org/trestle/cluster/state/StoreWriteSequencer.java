@@ -9,6 +9,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StoreTimeRewind;
 
 /**
  * Numbers the records (bulk data) of applied changes and passes them to the {@link CommittedStoreWriteSink}. The replicated state
@@ -73,9 +74,16 @@ final class StoreWriteSequencer {
             }
             before = new LatestStoreWritePosition(command.seed(), 0, 0);
         }
-        LatestStoreWritePosition after = before.advance(change.records().size(), change.recordTime());
         List<Change.Op> ops = new ArrayList<>(change.ops().size() + 1);
-        ops.addAll(change.ops());
+        for (Change.Op op : change.ops()) {
+            if (StoreTimeRewind.isRequest(op)) {
+                ops.add(new StoreTimeRewind(change.recordTime(), before.sequence()).toOp());
+                before = new LatestStoreWritePosition(before.seed(), before.sequence(), change.recordTime());
+            } else {
+                ops.add(op);
+            }
+        }
+        LatestStoreWritePosition after = before.advance(change.records().size(), change.recordTime());
         ops.add(new Change.Op(
                 LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY, after.encode(), false, Change.ANY));
         advancing = true;

@@ -24,6 +24,8 @@ import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.clock.ClockFile;
+import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.raft.AtomixLogFactory;
@@ -80,13 +82,14 @@ final class LoopbackCluster implements AutoCloseable {
 
     ClusterNode open(ClusterSettings settings, CrashPoint crashes) throws Exception {
         SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+        ClusterClock clock = new ClusterClock(timers, ClockFile.read(settings.data()));
         ClusterNode node = await(ClusterNode.open(
                 settings,
                 loops.next(),
-                timers,
+                clock,
                 new AtomixLogFactory(),
                 metrics,
-                new NettyTransportFactory(loops, timers, metrics),
+                new NettyTransportFactory(loops, clock, metrics),
                 crashes,
                 CommittedStoreWriteSink.NONE));
         open.add(node);

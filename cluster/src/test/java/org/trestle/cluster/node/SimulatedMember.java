@@ -30,6 +30,8 @@ import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.bus.UnacknowledgedFrameStore;
+import org.trestle.cluster.clock.ClockSynchronizer;
+import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
@@ -78,7 +80,7 @@ public final class SimulatedMember implements Cluster {
             EventLoop loop,
             EventLoop control,
             Executor files,
-            Timers timers,
+            ClusterClock timers,
             MeterRegistry metrics,
             int level,
             Placement placement) {}
@@ -97,6 +99,7 @@ public final class SimulatedMember implements Cluster {
     private final DiskStallHandler diskStalls;
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
+    private final ClockSynchronizer time;
     private boolean raftSuspended;
     private boolean isPassingLeadership;
 
@@ -172,6 +175,15 @@ public final class SimulatedMember implements Cluster {
                 bus.checkEpochs();
             }
         });
+        time = new ClockSynchronizer(environment.timers, this, this::voters, () -> {});
+        time.start();
+    }
+
+    private List<NodeId> voters() {
+        return log.status().members().stream()
+                .filter(LogStatus.Member::voting)
+                .map(LogStatus.Member::id)
+                .toList();
     }
 
     /** A witness leads only until another member has its newest entries, as with Atomix. */
@@ -227,6 +239,7 @@ public final class SimulatedMember implements Cluster {
 
     /** Stops the member gracefully. */
     public CompletionStage<Void> close() {
+        time.close();
         return bus.settled(Duration.ofSeconds(1))
                 .thenComposeAsync(
                         settled -> {

@@ -175,11 +175,10 @@ public final class DevicePasswordStore {
     }
 
     /**
-     * Deletes expired passwords, which ends their sessions, and completes with true if more may remain. Scans all passwords
+     * Deletes the passwords that have expired at {@code now}, which ends their sessions, and completes with true if more may remain. Scans all passwords
      * on the calling thread.
      */
-    public CompletionStage<Boolean> deleteExpired() {
-        Instant now = clock.instant();
+    public CompletionStage<Boolean> deleteExpired(Instant now) {
         List<Row> expired = new ArrayList<>();
         tables.rowsFrom(TABLE, 0).forEachRemaining(row -> {
             DevicePassword password = decode(row);

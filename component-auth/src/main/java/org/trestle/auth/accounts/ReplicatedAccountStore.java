@@ -52,10 +52,6 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final AccountUpdates updates;
     private final IntSupplier featureLevel;
 
-    public ReplicatedAccountStore(Tables tables, KeyDerivation derivation) {
-        this(tables, derivation, InstantSource.system());
-    }
-
     /** Allows accounts in any domain. {@code clock} determines when guests expire. */
     public ReplicatedAccountStore(Tables tables, KeyDerivation derivation, InstantSource clock) {
         this(tables, derivation, clock, ServedDomains.ANY);

@@ -30,7 +30,7 @@ import org.trestle.auth.prep.CredentialNormalizer;
 public final class ClientCertificates {
 
     /** Accepts no certificate. */
-    public static final ClientCertificates NONE = new ClientCertificates(List.of(), List.of(), Instant::now);
+    public static final ClientCertificates NONE = new ClientCertificates(List.of(), List.of(), () -> Instant.EPOCH);
 
     private static final String CLIENT_USE = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_USE = "2.5.29.37.0";

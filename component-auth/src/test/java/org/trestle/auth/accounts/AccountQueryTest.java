@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
@@ -22,7 +23,8 @@ final class AccountQueryTest {
 
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
-    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
+    private final ReplicatedAccountStore accounts =
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system());
 
     @AfterEach
     void close() {

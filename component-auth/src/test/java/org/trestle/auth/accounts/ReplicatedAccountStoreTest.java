@@ -36,7 +36,8 @@ import org.trestle.cluster.sim.LocalTables;
 final class ReplicatedAccountStoreTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
-    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
+    private final ReplicatedAccountStore accounts =
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system());
 
     @AfterEach
     void close() {

@@ -137,7 +137,7 @@ final class DevicePasswordsTest extends MechanismsHarness {
         Issued expired = done(passwords.issue(BOB, "Browser", Instant.now().minusSeconds(1)));
         Issued phone = issue("Phone");
         assertEquals("not-authorized", condition(logIn("SCRAM-SHA-256", expired.secret())));
-        done(passwords.deleteExpired());
+        done(passwords.deleteExpired(Instant.now()));
         assertTrue(accounts.revocations()
                 .isRevoked(
                         BOB,

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
@@ -46,7 +47,8 @@ final class ImportedKeysTest extends MechanismsHarness {
         success(scram("SCRAM-SHA-1-PLUS", "user", "pencil", TLS, END_POINT));
         assertEquals("not-authorized", condition(scram("SCRAM-SHA-1", "user", "pen", TLS, null)));
         assertEquals(
-                Set.of(ScramHash.SHA_1), new ReplicatedAccountStore(tables, derivation).hashes("trestle.test", null));
+                Set.of(ScramHash.SHA_1),
+                new ReplicatedAccountStore(tables, derivation, InstantSource.system()).hashes("trestle.test", null));
         accounts.del(USER).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(all, offered(TLS));
     }

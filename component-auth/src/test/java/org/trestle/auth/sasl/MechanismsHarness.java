@@ -13,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +52,7 @@ abstract class MechanismsHarness {
     final LocalTables tables = new LocalTables();
     final SecureRandom random = new SecureRandom();
     final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
-    final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
+    final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation, InstantSource.system());
     final SaslMechanisms mechanisms = new AccountSaslMechanisms(
             new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
             ClientCertificates.NONE,

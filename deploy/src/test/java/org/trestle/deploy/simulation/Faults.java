@@ -35,6 +35,8 @@ final class Faults {
         TIMED_OUT_COMMITS,
         BUSY_LOOPS,
         CLOCK_STEP,
+        /** One machine's clock, or all, is wrong by between an hour and twenty years. */
+        CLOCK_JUMP,
         DRAIN,
         UPGRADE,
         QUORUM_LOSS,
@@ -49,11 +51,12 @@ final class Faults {
         static final List<Kind> OF_SITE = List.copyOf(EnumSet.range(SITE_CRASH, SITE_LINK));
 
         static final List<Kind> OF_WITNESS =
-                List.of(CRASH, POWER_LOSS, PAUSE, ISOLATION, ONE_WAY_PARTITION, STALLED_DISK, UPGRADE);
+                List.of(CRASH, POWER_LOSS, PAUSE, ISOLATION, ONE_WAY_PARTITION, STALLED_DISK, CLOCK_JUMP, UPGRADE);
 
         /** Returns whether the fault takes its node out of service, or keeps it from answering another node. */
         boolean isOutage() {
-            return !Set.of(SLOW_DISK, TIMED_OUT_COMMITS, BUSY_LOOPS, CLOCK_STEP).contains(this);
+            return !Set.of(SLOW_DISK, TIMED_OUT_COMMITS, BUSY_LOOPS, CLOCK_STEP, CLOCK_JUMP)
+                    .contains(this);
         }
     }
 
@@ -344,6 +347,7 @@ final class Faults {
                 node.host().stepWallClock(world.between(-30_000, 30_000));
                 later(100, () -> {}, end);
             }
+            case CLOCK_JUMP -> jumpClocks(node, end);
             case DRAIN -> {
                 node.drain(true);
                 later(millis, () -> node.drain(false), end);
@@ -467,6 +471,24 @@ final class Faults {
             repairs.forEach(Runnable::run);
         };
         later(millis, heal, end);
+    }
+
+    /**
+     * The jump lasts for several comparisons of the clocks. If it is the episode's only fault, it may affect all members, or
+     * the node may restart with its wrong clock.
+     */
+    private void jumpClocks(SimNode node, Runnable end) {
+        Duration jump = Duration.ofHours(world.any(List.of(1, 14, 72, 24 * 365, 24 * 365 * 20)))
+                .multipliedBy(world.chance(50) ? 1 : -1);
+        boolean isOnlyFault = faultsInEpisode == 1;
+        boolean restarts = isOnlyFault && world.chance(40);
+        List<SimNode> wrong = isOnlyFault && !restarts && world.chance(50) ? cluster.members() : List.of(node);
+        wrong.forEach(each -> each.jumpClock(jump));
+        if (restarts) {
+            pending++;
+            begin(Kind.CRASH, node);
+        }
+        later(world.random().nextInt(7_000, 12_000), () -> wrong.forEach(each -> each.jumpClock(jump.negated())), end);
     }
 
     private void stallDisk(SimNode node, int millis, Runnable end) {

@@ -25,6 +25,8 @@ enum Theme {
     BRIDGE_FAILOVER(Kind.CRASH, Kind.POWER_LOSS, Kind.POWER_LOSS, Kind.ISOLATION, Kind.PAUSE, Kind.DRAIN, Kind.UPGRADE),
     /** A node of a connector has any one fault. */
     CONNECTOR_FAILOVER(Kind.OF_ONE_NODE),
+    /** Clocks jump far ahead or back. */
+    CLOCK_JUMP(Kind.CLOCK_JUMP),
     ANYTHING(Kind.OF_ONE_NODE);
 
     static final int PERIOD = 16;
@@ -49,7 +51,7 @@ enum Theme {
         return switch (this) {
             case SITE_FAILURE, SITE_FAILURE_DURING_FAILOVER -> 100;
             case INTERRUPTED_MOVE -> 40;
-            case CONNECTOR_FAILOVER, ANYTHING -> 15;
+            case CONNECTOR_FAILOVER, CLOCK_JUMP, ANYTHING -> 15;
             default -> 0;
         };
     }

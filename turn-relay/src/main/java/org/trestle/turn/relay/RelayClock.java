@@ -1,5 +1,7 @@
 package org.trestle.turn.relay;
 
+import java.util.function.LongSupplier;
+
 /** The clocks of one relay. Both values may be cached for one iteration of the event loop. */
 public interface RelayClock {
 
@@ -10,15 +12,20 @@ public interface RelayClock {
     long epochMillis();
 
     /** The system clocks. */
-    RelayClock SYSTEM = new RelayClock() {
-        @Override
-        public long nanos() {
-            return System.nanoTime();
-        }
+    RelayClock SYSTEM = withDate(System::currentTimeMillis);
 
-        @Override
-        public long epochMillis() {
-            return System.currentTimeMillis();
-        }
-    };
+    /** Returns the system's monotonic clock, with another source of the date and time. */
+    static RelayClock withDate(LongSupplier epochMillis) {
+        return new RelayClock() {
+            @Override
+            public long nanos() {
+                return System.nanoTime();
+            }
+
+            @Override
+            public long epochMillis() {
+                return epochMillis.getAsLong();
+            }
+        };
+    }
 }

@@ -42,7 +42,7 @@ final class ExpiredGuestAccountCleaner implements AutoCloseable {
                 timers,
                 new BackgroundTaskHealth("guest-expiry", registry),
                 this::hasExpired,
-                () -> guests.removeExpired(timers.now()).thenApply(count -> {
+                () -> guests.removeExpired(timers.confirmedNow()).thenApply(count -> {
                     removed.increment(count);
                     return false;
                 }));
@@ -65,7 +65,7 @@ final class ExpiredGuestAccountCleaner implements AutoCloseable {
 
     private boolean hasExpired() {
         Instant next = guests.next();
-        return next != null && !timers.now().isBefore(next);
+        return next != null && !timers.confirmedNow().isBefore(next);
     }
 
     @Override

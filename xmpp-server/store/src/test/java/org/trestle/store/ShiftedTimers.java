@@ -2,12 +2,15 @@ package org.trestle.store;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import org.trestle.cluster.time.Timers;
 
-/** One node's view of a simulated clock, whose wall-clock time a test can make wrong. */
+/** One node's view of a simulated clock, in which a test can cause a jump that is never confirmed. */
 public final class ShiftedTimers implements Timers {
     private final Timers timers;
     private volatile Duration offset = Duration.ZERO;
+    private volatile Duration highestOffset = Duration.ZERO;
 
     public ShiftedTimers(Timers timers) {
         this.timers = timers;
@@ -16,6 +19,7 @@ public final class ShiftedTimers implements Timers {
     /** Sets how far the wall clock is ahead. The monotonic clock does not jump. */
     public void setOffset(Duration ahead) {
         offset = ahead;
+        highestOffset = Collections.max(List.of(highestOffset, ahead));
     }
 
     @Override
@@ -26,6 +30,16 @@ public final class ShiftedTimers implements Timers {
     @Override
     public Instant now() {
         return timers.now().plus(offset);
+    }
+
+    @Override
+    public Instant confirmedNow() {
+        return timers.now();
+    }
+
+    @Override
+    public Instant highestTime() {
+        return timers.now().plus(highestOffset);
     }
 
     @Override

@@ -1,6 +1,8 @@
 package org.trestle.deploy.simulation.cluster;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchivePage;
@@ -67,12 +70,20 @@ public final class ArchiveModel {
         archives.forEach(each -> entries.add(new Entry(each.archive().owner(), committed.id(each.archive()), text)));
         List<Entry> earlier = bySequence.putIfAbsent(committed.sequence(), entries);
         if (earlier == null) {
+            checkDate(Instant.ofEpochMilli(committed.time()));
             entries.stream()
                     .filter(entry ->
                             directory.bindings(entry.owner).stream().noneMatch(SessionAvailabilityCodec::isAvailable))
                     .forEach(archivedWhileOffline::add);
         } else if (!earlier.equals(entries)) {
             world.fail("two nodes store different records: " + earlier + " and " + entries);
+        }
+    }
+
+    /** Drift and small steps move the cluster time by less than a jump. */
+    private void checkDate(Instant stored) {
+        if (Duration.between(world.now(), stored).abs().compareTo(ClusterClock.MAX_STEP) > 0) {
+            world.fail("StoredDateRule: a message of " + world.now() + " is archived with the date " + stored);
         }
     }
 

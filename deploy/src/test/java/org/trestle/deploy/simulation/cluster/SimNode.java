@@ -26,12 +26,13 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.clock.ClusterClock;
+import org.trestle.cluster.clock.SavedTime;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.node.SimulatedMember;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.MemberStatusListener;
 import org.trestle.cluster.time.SystemTimers;
-import org.trestle.cluster.time.Timers;
 import org.trestle.deploy.simulation.runtime.SimChannel;
 import org.trestle.deploy.simulation.runtime.SimHost;
 import org.trestle.deploy.simulation.runtime.SimLoop;
@@ -64,6 +65,9 @@ public final class SimNode {
     private int level;
     private boolean stopping;
     private boolean poweredOff;
+    private Duration clockJump = Duration.ZERO;
+    private @Nullable SavedTime savedTime;
+    private ClusterClock timers;
     private SimHost host;
     private SimTransport transport;
     private MeterRegistry registry;
@@ -95,6 +99,7 @@ public final class SimNode {
     void start(ReplicatedLogFactory.Start mode) {
         double drift = world.chance(50) ? 0 : world.random().nextDouble(-MAX_CLOCK_DRIFT, MAX_CLOCK_DRIFT);
         host = new SimHost(world, record.name(), 1 + drift);
+        host.stepWallClock(clockJump);
         transport = cluster.fabric.open(id(), host);
         server = null;
         stopping = false;
@@ -102,8 +107,8 @@ public final class SimNode {
         registry = new SimpleMeterRegistry();
         registry.config().meterFilter(MeterFilter.denyUnless(id -> id.getName().equals(ResourceBudget.USED_METER)));
         SimLoop loop = host.loops().get(0);
-        Timers timers = new SystemTimers(loop);
         host.control().runNow(() -> {
+            timers = new ClusterClock(new SystemTimers(loop), savedTime);
             CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
             member = new SimulatedMember(
                     new SimulatedMember.Environment(
@@ -188,6 +193,7 @@ public final class SimNode {
     /** Ends the process. Its kernel sends the remaining output and closes the connections. */
     public void kill() {
         cluster.failed(this);
+        saveTime();
         host.kill();
         transport.exit();
         sockets.forEach(SimSocket::close);
@@ -198,6 +204,7 @@ public final class SimNode {
     public void cutPower() {
         cluster.failed(this);
         poweredOff = true;
+        saveTime();
         host.kill();
         transport.resetConnections();
         sockets.forEach(SimSocket::vanish);
@@ -226,6 +233,18 @@ public final class SimNode {
                     kill();
                     then.run();
                 }));
+    }
+
+    private void saveTime() {
+        if (!host.isDead()) {
+            host.control().runNow(() -> savedTime = timers.saved());
+        }
+    }
+
+    /** Moves the machine's wall clock. The error outlasts a restart. */
+    public void jumpClock(Duration jump) {
+        clockJump = clockJump.plus(jump);
+        host.stepWallClock(jump);
     }
 
     /** Starts or cancels a drain. */

@@ -50,7 +50,9 @@ public enum Defect {
     ROOM_STANZAS_NOT_RESENT("RoomConsistencyRule: connector "),
 
     /** Presence and IQ results that were queued for a session's failover are dropped. */
-    PRESENCE_AND_RESULTS_DROPPED("NoLossRule: unarchived-(presence|result)");
+    PRESENCE_AND_RESULTS_DROPPED("NoLossRule: unarchived-(presence|result)"),
+    /** A node dates its records by its machine's clock. */
+    OWN_CLOCK_BELIEVED("StoredDateRule");
 
     private final Pattern symptom;
 

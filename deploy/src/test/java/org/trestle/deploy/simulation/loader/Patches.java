@@ -10,6 +10,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.simulation.runtime.Substitutes;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -97,6 +98,7 @@ public final class Patches {
                     Patches::wasSent,
                     entry -> true,
                     null),
+            defect(Defect.OWN_CLOCK_BELIEVED, "ClusterClock", "recordTime", none -> Substitutes.now()),
             defect(Defect.NO_CONNECTOR_FILTER, "ReceivedOriginSet", "add", origin -> true),
             defect(Defect.ROOM_STANZAS_NOT_RESENT, "ConnectorSessions", "catchUp", NOTHING),
             defect(Defect.COMPONENT_NOT_AWAITED, "ComponentConnectionSelector", "expectReconnect", NOTHING),

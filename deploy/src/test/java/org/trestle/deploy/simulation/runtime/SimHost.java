@@ -10,7 +10,7 @@ import java.util.List;
 /** One process with its threads and its clock. A restarted node is a new instance. */
 public final class SimHost {
     private static final int EVENT_LOOPS = 2;
-    private static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
+    static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
 
     private final World world;
     private final String name;

@@ -1,6 +1,7 @@
 package org.trestle.deploy.simulation.runtime;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -58,6 +59,11 @@ public final class World {
 
     public SplittableRandom random() {
         return random;
+    }
+
+    /** Returns the true date and time. */
+    public Instant now() {
+        return SimHost.BEGINNING.plusNanos(nanos());
     }
 
     /** Returns the true time since the start of the run. The clocks of the processes deviate from it. */

@@ -114,6 +114,12 @@ public record Alarm(String type, String about, String reason, String description
     /** The clock of a node differs from the clocks of the other nodes. */
     public static final String CLOCK_OFF = "clockOff";
 
+    /** The majority of the clocks has jumped. Nothing is deleted because of the jump until it is confirmed. */
+    public static final String CLOCK_JUMPED = "clockJumped";
+
+    /** Messages are archived with a date in the future, because a clock was once ahead. */
+    public static final String STORE_TIME_AHEAD = "storeTimeAhead";
+
     /** A TURN server cannot be used. {@link #about} is its ID. */
     public static final String RELAY_UNAVAILABLE = "turnServerUnavailable";
 

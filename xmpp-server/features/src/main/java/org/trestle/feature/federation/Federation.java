@@ -9,7 +9,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -118,7 +117,7 @@ public final class Federation implements FederationAdminOperations {
                         host.isFederated(),
                         settings.network(),
                         settings.tls(),
-                        new PeerCertificateVerifier(() -> policy.authorities(), Instant::now),
+                        new PeerCertificateVerifier(() -> policy.authorities(), timers::now),
                         new DialbackKeys(new ClusterKey(cluster.tables(), new SecureRandom())),
                         settings.buffers(),
                         worker),

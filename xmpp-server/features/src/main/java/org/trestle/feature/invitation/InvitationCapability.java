@@ -74,12 +74,13 @@ public final class InvitationCapability {
                 return origin.apply(domain);
             }
         });
+        InvitationStore confirmed = new InvitationStore(cluster, node.accounts(), node.timers()::confirmedNow);
         ClusterTask cleanup = new ClusterTask(
                 cluster,
                 node.timers(),
                 new BackgroundTaskHealth("invitation-cleanup", node.metrics()),
                 () -> !store.isEmpty(),
-                store::deleteEnded);
+                confirmed::deleteEnded);
         cleanup.repeatEvery(CLEANUP_INTERVAL);
         hooks.closeWithNode("cleanup of invitations", cleanup);
     }

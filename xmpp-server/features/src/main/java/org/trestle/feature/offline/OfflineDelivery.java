@@ -412,7 +412,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         int retentionDays = StoreLimits.of(tables).retentionDays();
         return message.archived()
                 && (retentionDays == 0
-                        || message.since().plus(Duration.ofDays(retentionDays)).isAfter(timers.now()));
+                        || message.since().plus(Duration.ofDays(retentionDays)).isAfter(timers.confirmedNow()));
     }
 
     /** Handles the client's response to a ping. Runs on its event loop. */

@@ -37,6 +37,11 @@ record Grant(
             return new Refresh(nextToken, clientVersion, redirectUri, due, false);
         }
 
+        /** A due time that is far in the future was recorded while the time was wrong, and is not awaited. */
+        boolean isDue(Instant now) {
+            return !now.isBefore(due) || due.isAfter(now.plus(RETRY_PERIOD));
+        }
+
         /** Returns whether there is a token that may be sent to the configured provider. */
         boolean isUsable(OidcSettings settings) {
             return !token.isEmpty() && clientVersion == settings.clientVersion();

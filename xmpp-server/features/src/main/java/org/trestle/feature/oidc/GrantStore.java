@@ -60,10 +60,15 @@ final class GrantStore {
                     if (!person.equals(links.find(jid)) || !condition.test(find(jid))) {
                         return new Plan<>(null, false);
                     }
-                    links.setSuspended(change, jid, !grant.admits(settings, now()));
+                    links.setSuspended(change, jid, !keepsActive(settings, grant));
                     return new Plan<>(change.put(TABLE, jid, encode(grant)).build(), true);
                 }),
                 Await.CHANGE_TIMEOUT);
+    }
+
+    /** A suspension revokes all logins, so an unconfirmed jump of the time does not cause one. */
+    boolean keepsActive(OidcSettings settings, Grant grant) {
+        return grant.admits(settings, timers.confirmedNow());
     }
 
     static void delete(Change.Builder change, String jid) {

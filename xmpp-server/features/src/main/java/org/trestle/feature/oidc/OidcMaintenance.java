@@ -66,7 +66,7 @@ final class OidcMaintenance implements AutoCloseable {
                 timers,
                 new BackgroundTaskHealth("device-password-expiry", metrics),
                 () -> !passwords.isEmpty(),
-                () -> BoundedExecutors.supply(background, passwords::deleteExpired)
+                () -> BoundedExecutors.supply(background, () -> passwords.deleteExpired(timers.confirmedNow()))
                         .thenCompose(more -> more));
     }
 

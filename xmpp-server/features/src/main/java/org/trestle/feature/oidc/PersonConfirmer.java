@@ -114,7 +114,7 @@ final class PersonConfirmer implements AlarmTracker.Source {
             if (grant != null
                     && !accounts.isExternal(jid)
                     && grant.refresh().isUsable(settings)
-                    && !now.isBefore(grant.refresh().due())) {
+                    && grant.refresh().isDue(now)) {
                 due.add(Map.entry(jid, grant.refresh().due()));
             }
         }
@@ -132,7 +132,7 @@ final class PersonConfirmer implements AlarmTracker.Source {
             if (grant != null
                     && person != null
                     && !accounts.isExternal(jid)
-                    && accounts.status(jid).suspended() == grant.admits(settings, grants.now())) {
+                    && accounts.status(jid).suspended() == grants.keepsActive(settings, grant)) {
                 replace(
                         settings,
                         jid,
@@ -279,7 +279,7 @@ final class PersonConfirmer implements AlarmTracker.Source {
         Instant now = grants.now();
         Grant.Refresh refresh = before.refresh();
         Grant claimed = before.with(refresh.started(now.plus(INTERVAL)));
-        boolean mayStart = !now.isBefore(refresh.due()) || (early && !refresh.inFlight());
+        boolean mayStart = refresh.isDue(now) || (early && !refresh.inFlight());
         if (!mayStart || !grants.write(settings, jid, person, before::equals, claimed)) {
             return early ? Answer.failed("another check of " + jid + " is in progress") : Answer.of(Outcome.NO_TOKEN);
         }

@@ -165,7 +165,7 @@ public final class RegisterFeature implements Feature {
      * because it has expired.
      */
     private static void remove(FeatureServices services, String account, IqRequest request) {
-        services.accounts().expireAt(account, services.timers().now()).whenComplete((done, failed) -> {
+        services.accounts().expireAt(account, services.timers().confirmedNow()).whenComplete((done, failed) -> {
             if (failed != null) {
                 request.refuse(toStanzaError(failed));
                 return;

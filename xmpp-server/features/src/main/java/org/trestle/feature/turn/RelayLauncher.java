@@ -27,6 +27,7 @@ import org.trestle.runtime.settings.LocalTurnSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.AlternateServers;
+import org.trestle.turn.relay.RelayClock;
 
 /** Starts a relay on this node: plans its addresses, checks that its ports are free, and supplies its dependencies. */
 public final class RelayLauncher {
@@ -147,7 +148,8 @@ public final class RelayLauncher {
                         journal,
                         identity.keys(),
                         servicePorts(),
-                        dependencies.relays()::relayedPorts));
+                        dependencies.relays()::relayedPorts),
+                RelayClock.withDate(() -> dependencies.timers().now().toEpochMilli()));
         EmbeddedTurnRelay relay = awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"));
         TurnConfig config = dependencies.config();
         log.info(

@@ -49,7 +49,7 @@ public final class TurnService implements TurnAdminOperations {
 
     private final Dependencies dependencies;
     private final TurnConfig config;
-    private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
+    private final RelayEventLogger journal;
     private final TurnTlsIdentityProvider identity;
     private final RelayLauncher launcher;
     private final RelayLifecycle relay;
@@ -80,6 +80,7 @@ public final class TurnService implements TurnAdminOperations {
     public TurnService(Dependencies dependencies) throws PkiException {
         this.dependencies = dependencies;
         this.config = dependencies.config();
+        this.journal = new RelayEventLogger(() -> dependencies.timers().now().toEpochMilli());
         LocalTurnSettings state = dependencies.changes().current().turn();
         this.identity = new TurnTlsIdentityProvider(dependencies, state);
         this.launcher = new RelayLauncher(dependencies, identity, journal);

@@ -1,6 +1,7 @@
 package org.trestle.operations.sessions;
 
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -97,5 +98,10 @@ public final class LoginJournal implements LoginListener {
     /** Returns the logins that this node refused, the latest first. */
     public List<RejectedRequestSummary<LoginRefusalCause>> refusals() {
         return refusals.refusals();
+    }
+
+    /** Returns the time of the clock that dates the entries. */
+    public Instant now() {
+        return Instant.ofEpochMilli(clock.getAsLong());
     }
 }

@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.LoginRateLimiter;
@@ -43,6 +44,7 @@ public final class LoginMechanisms {
             List<X509Certificate> authorities,
             AccountSaslMechanisms.Keys keys,
             Predicate<String> anonymous,
+            Supplier<Instant> clock,
             MeterRegistry metrics) {
         LoginRateLimiter attempts = new LoginRateLimiter(clients.attempts(), System::nanoTime);
         registerRefusalCounter(metrics, attempts, "address", LoginRateLimiter::refusedAddresses);
@@ -54,7 +56,7 @@ public final class LoginMechanisms {
         AnonymousLoginLimiter anonymousLogins = new AnonymousLoginLimiter(clients.anonymous(), System::nanoTime);
         registerRefusalCounter(metrics, anonymousLogins, "anonymous-address", AnonymousLoginLimiter::refusedAddresses);
         registerRefusalCounter(metrics, anonymousLogins, "anonymous", AnonymousLoginLimiter::refusedByNodeLimit);
-        ClientCertificates certificates = new ClientCertificates(authorities, clients.certificateNames(), Instant::now);
+        ClientCertificates certificates = new ClientCertificates(authorities, clients.certificateNames(), clock);
         return new AccountSaslMechanisms(
                 keys,
                 certificates,

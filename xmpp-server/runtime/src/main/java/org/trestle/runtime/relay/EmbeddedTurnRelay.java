@@ -112,8 +112,14 @@ public final class EmbeddedTurnRelay {
             Set<Integer> services,
             Supplier<? extends Collection<RelayAddressAndPortRange>> relays) {}
 
-    /** Opens the ports. Fails with a message about the first port that cannot be bound. */
+    /** Starts a relay outside a node, which has only the machine's clock. */
     public static CompletionStage<EmbeddedTurnRelay> start(RelayAddressPlan plan, Dependencies dependencies) {
+        return start(plan, dependencies, RelayClock.SYSTEM);
+    }
+
+    /** Opens the ports. Fails with a message about the first port that cannot be bound. */
+    public static CompletionStage<EmbeddedTurnRelay> start(
+            RelayAddressPlan plan, Dependencies dependencies, RelayClock clock) {
         TurnConfig config = plan.config();
         TurnConfig.Quotas limits = config.quotas();
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(
@@ -128,8 +134,8 @@ public final class EmbeddedTurnRelay {
                 dependencies.credentialSnapshot(),
                 dependencies.revokedLogins(),
                 dependencies.realm(),
-                RelayClock.SYSTEM::epochMillis);
-        NonceSecret nonces = new NonceSecret(new SecureRandom(), RelayClock.SYSTEM.nanos());
+                clock::epochMillis);
+        NonceSecret nonces = new NonceSecret(new SecureRandom(), clock.nanos());
         RelaySettings settings = RelaySettingsFactory.settings(plan, dependencies.realm());
         ByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;
         try {
@@ -150,7 +156,7 @@ public final class EmbeddedTurnRelay {
                                     dependencies.alternates(),
                                     neighbours,
                                     dependencies.journal(),
-                                    RelayClock.SYSTEM,
+                                    clock,
                                     allocator))
                     .thenApply(server ->
                             new EmbeddedTurnRelay(server, dependencies, quotas, ports, peers, placement, network))

@@ -98,7 +98,7 @@ final class ArchiveShipper {
      * them through the Raft log. Returns whether there were any.
      */
     boolean enforceLimits(PostgresDatabase database) throws SQLException {
-        Instant now = await(store.expiryTime());
+        Instant now = store.expiryTime();
         StoreLimits limits = store.limits();
         long before = limits.retentionStart(now);
         List<StoreOperation> deletions = database.transaction(

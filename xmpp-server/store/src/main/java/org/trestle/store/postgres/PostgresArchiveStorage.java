@@ -259,7 +259,9 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
             boolean more = !behind && shipper.enforceLimits(database());
             more |= shipper.evict(
                     settings,
-                    timers.now().minus(Duration.ofDays(settings.keepDays())).toEpochMilli(),
+                    timers.confirmedNow()
+                            .minus(Duration.ofDays(settings.keepDays()))
+                            .toEpochMilli(),
                     Math.min(settled, shipped));
             nextCleanupNanos = more ? now : now + CLEANUP_INTERVAL.toNanos();
             return more || behind;

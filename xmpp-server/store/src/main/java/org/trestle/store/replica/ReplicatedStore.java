@@ -17,7 +17,6 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.ExpiryClock;
 import org.trestle.store.KeyValueQuery;
 import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.Store;
@@ -38,7 +37,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final StoreWorker worker;
     private final Cluster cluster;
     private final Timers timers;
-    private final ExpiryClock expiryClock;
+    private final FutureDateRepair dateRepair;
     private final StoreRpc rpc;
     private final StoreDiskSpaceGuard admission;
     private final StoreScrubber scrubber;
@@ -60,7 +59,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         this.worker = feed.worker;
         this.cluster = cluster;
         this.timers = timers;
-        expiryClock = new ExpiryClock("store-expiry-time", cluster, timers);
+        dateRepair = new FutureDateRepair(this, cluster, timers);
         rpc = new StoreRpc(cluster, worker);
         admission = new StoreDiskSpaceGuard(cluster, worker::health);
         scrubber = new StoreScrubber(cluster, this, worker, rpc, timers, registry);
@@ -264,9 +263,13 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return limits.retentionStart(timers.now());
     }
 
-    /** Returns the time by which records are deleted. Unlike this node's clock, it does not follow a single jump. */
-    public CompletionStage<Instant> expiryTime() {
-        return expiryClock.now();
+    /** Returns the time by which records are deleted. It does not follow an unconfirmed jump. */
+    public Instant expiryTime() {
+        return timers.confirmedNow();
+    }
+
+    public FutureDateRepair dateRepair() {
+        return dateRepair;
     }
 
     /**
@@ -339,7 +342,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     long now() {
-        return Math.max(0, timers.now().toEpochMilli());
+        return Math.max(0, timers.recordTime().toEpochMilli());
     }
 
     StoreException refused(StoreException.Reason reason, String message) {

@@ -89,7 +89,8 @@ final class StoreMaintenance {
         // The store's thread measures it whenever it runs a task.
         monitor.watch(worker.submit(head.history(), 0, copy -> true)
                         .thenCompose(measured -> admission.publish())
-                        .thenCompose(published -> expire ? expire(head) : CompletableFuture.completedFuture(false)))
+                        .thenCompose(published -> expire ? expire(head) : CompletableFuture.completedFuture(false))
+                        .thenCompose(more -> store.dateRepair().step().thenApply(repairing -> more || repairing)))
                 .whenComplete((more, failure) -> {
                     // If more deletions are due, run again after a pause as long as this run, so that deletions take at
                     // most half of the store's time.
@@ -106,7 +107,7 @@ final class StoreMaintenance {
         if (!worker.health().isComplete()) {
             return CompletableFuture.completedFuture(false);
         }
-        return store.expiryTime().thenCompose(now -> expire(head, now));
+        return expire(head, store.expiryTime());
     }
 
     private CompletionStage<Boolean> expire(LatestStoreWritePosition head, Instant now) {

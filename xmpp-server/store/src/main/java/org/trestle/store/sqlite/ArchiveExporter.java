@@ -69,6 +69,37 @@ public final class ArchiveExporter {
         return new Page(records, through, rows.size() < MAX_PAGE_RECORDS && bytes[0] < ArchivePage.MAX_BYTES);
     }
 
+    /**
+     * Returns the oldest records that have at least this time and at most this sequence number, up to about
+     * {@code maxBytes}. They include those of deleted archives that have not been purged yet.
+     */
+    public List<StoreOperation.Import> datedFrom(long time, long through, int maxBytes) throws SQLException {
+        List<StoreOperation.Import> records = new ArrayList<>();
+        long[] bytes = {0};
+        database.visit(
+                "SELECT " + StoreOperationRowReader.COLUMNS + " FROM records INDEXED BY records_by_time"
+                        + " WHERE time >= ? AND sequence <= ? ORDER BY time, sequence LIMIT " + MAX_PAGE_RECORDS,
+                row -> {
+                    SequencedOperation stored = StoreOperationRowReader.verified(row);
+                    bytes[0] += stored.body().length;
+                    if (records.isEmpty() || bytes[0] <= maxBytes) {
+                        records.add(withIds(stored.decode(), new RecordPosition(stored.time(), stored.sequence())));
+                    }
+                    return bytes[0] < maxBytes;
+                },
+                time,
+                through);
+        return records;
+    }
+
+    /** Returns the deletions and replacements that follow a sequence number, in order. */
+    public List<StoreOperation> deletionsAfter(long sequence) throws SQLException {
+        return database.list(
+                "SELECT " + StoreOperationRowReader.COLUMNS + " FROM deletions WHERE sequence > ? ORDER BY sequence",
+                row -> StoreOperationRowReader.verified(row).decode(),
+                sequence);
+    }
+
     private StoreOperation.Import withIds(StoreOperation operation, RecordPosition position) {
         if (operation instanceof StoreOperation.Import imported) {
             return new StoreOperation.Import(imported.listings(), position.time(), imported.payload());

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
@@ -55,6 +56,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
     private final List<byte[]> entries = new CopyOnWriteArrayList<>();
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     private final LocalLog log = new LocalLog(new NodeId("00000000000000a0"), new Broadcast());
+    private final AtomicReference<Runnable> beforeNextEntry = new AtomicReference<>(() -> {});
     private volatile long nanos;
 
     public StoreCluster(Path directory, int size) throws Exception {
@@ -66,6 +68,16 @@ public final class StoreCluster implements AutoCloseable, Timers {
             await(member.tables.commit(member.state.memberRowsChange(member.id, 1 << 30)));
             member.startEpoch();
         }
+    }
+
+    /** Runs a task once, just before the next command is submitted, so that the task's own commands overtake that one. */
+    public void beforeNextEntry(Runnable task) {
+        beforeNextEntry.set(task);
+    }
+
+    private LocalLog logForNextEntry() {
+        beforeNextEntry.getAndSet(() -> {}).run();
+        return log;
     }
 
     public Member node(int index) {
@@ -208,7 +220,8 @@ public final class StoreCluster implements AutoCloseable, Timers {
             state = new ClusterState();
             feed = new CommittedStoreWriteDispatcher(files);
             state.recordSink(feed);
-            tables = new StateMachineTables(state, () -> log, index -> CompletableFuture.completedFuture(null))
+            tables = new StateMachineTables(
+                            state, StoreCluster.this::logForNextEntry, index -> CompletableFuture.completedFuture(null))
                     .declaredOnly();
             cluster = (Cluster) Proxy.newProxyInstance(
                     Cluster.class.getClassLoader(),

@@ -108,7 +108,7 @@ final class StoreLimitsTest extends StoreFixture {
     }
 
     @Test
-    void aLeaderThatStartsWithAWrongClockExpiresNothingEarly() throws Exception {
+    void anUnconfirmedJumpExpiresNothingEarly() throws Exception {
         chatTenDaysApart(3);
         cluster.node(0).stop();
         cluster.node(0).clock.setOffset(Duration.ofDays(365));
@@ -117,19 +117,6 @@ final class StoreLimitsTest extends StoreFixture {
 
         cluster.runUntil(() -> !texts(1, ALICE).contains("expired"));
         assertEquals(List.of("recent"), texts(1, ALICE));
-    }
-
-    @Test
-    void aSingleNodeAcceptsAJumpOfItsClockAfterADay() throws Exception {
-        chatTenDaysApart(1);
-        cluster.node(0).clock.setOffset(Duration.ofDays(365));
-        limit(7, LARGE, LARGE, 0, 1);
-
-        cluster.runUntil(() -> !texts(0, ALICE).contains("expired"));
-        assertEquals(List.of("recent"), texts(0, ALICE));
-
-        cluster.advance(Duration.ofDays(1));
-        cluster.runUntil(() -> texts(0, ALICE).isEmpty());
     }
 
     @Test

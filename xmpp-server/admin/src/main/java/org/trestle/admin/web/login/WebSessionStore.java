@@ -168,7 +168,9 @@ final class WebSessionStore {
     }
 
     private boolean isExpired(Session session) {
-        return !session.end().isAfter(clock.instant());
+        Instant now = clock.instant();
+        // A session that ends much too late began while the time was wrong.
+        return !session.end().isAfter(now) || session.end().isAfter(now.plus(LIFETIME.multipliedBy(2)));
     }
 
     private static byte[] encode(Session session) {

@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
@@ -31,7 +32,8 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     public final LocalTables tables = new LocalTables();
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 2, 64);
-    public final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
+    public final ReplicatedAccountStore accounts =
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system());
     public final OperatorAccountStore operators = new OperatorAccountStore(tables, derivation);
     public final SaslMechanisms mechanisms;
     public final AdminAuthenticator administrators;

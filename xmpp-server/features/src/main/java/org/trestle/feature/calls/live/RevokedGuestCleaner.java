@@ -86,7 +86,7 @@ public final class RevokedGuestCleaner implements AutoCloseable {
                     && revoked.computeIfAbsent(origin, key -> isRevoked(key, rules))
                     && accounts.status(guest).expiry() != null) {
                 // Another node may delete the account first, which is no failure.
-                changes.add(accounts.expireAt(guest, timers.now())
+                changes.add(accounts.expireAt(guest, timers.confirmedNow())
                         .exceptionallyCompose(failure -> accounts.exists(guest)
                                 ? CompletableFuture.failedFuture(failure)
                                 : CompletableFuture.completedFuture(null))

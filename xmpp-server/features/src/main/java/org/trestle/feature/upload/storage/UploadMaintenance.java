@@ -17,7 +17,6 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
-import org.trestle.store.ExpiryClock;
 
 /**
  * Deletes expired uploads, repairs files with too few copies, and deletes content that no upload record refers to. It
@@ -34,7 +33,6 @@ public final class UploadMaintenance implements AutoCloseable {
     private final Cluster cluster;
     private final UploadSettingsStore settings;
     private final Timers timers;
-    private final ExpiryClock expiryClock;
     private final BackgroundTaskHealth monitor;
     private final UploadRepairer repairer;
     private final OrphanCollector orphans;
@@ -67,7 +65,6 @@ public final class UploadMaintenance implements AutoCloseable {
         this.cluster = contents.cluster;
         this.settings = settings;
         this.timers = timers;
-        this.expiryClock = new ExpiryClock("upload-expiry-time", cluster, timers);
         this.monitor = new BackgroundTaskHealth("upload-maintenance", registry);
         this.repairer = new UploadRepairer(contents, timers::nanos);
         this.orphans = new OrphanCollector(contents, repairer);
@@ -164,14 +161,14 @@ public final class UploadMaintenance implements AutoCloseable {
         return cluster.self().equals(cluster.status().leader());
     }
 
-    /** Unused slots expire by this node's clock, because they have no content to lose and hold quota. */
+    /** Unused slots do not wait for the confirmation of a jump, because they have no content to lose and hold quota. */
     private void deleteExpired(Instant now) throws IOException {
         BlockingAsyncAdapter.await(settings.recordOwners(contents.members()));
-        Instant agreed = BlockingAsyncAdapter.await(expiryClock.now());
+        Instant confirmed = timers.confirmedNow();
         UploadPolicy policy = settings.policy();
         BlockingAsyncAdapter.await(contents.store.delete(contents.store
                 .all()
-                .filter(upload -> upload.expiry(policy).isBefore(upload.stored() == null ? now : agreed))
+                .filter(upload -> upload.expiry(policy).isBefore(upload.stored() == null ? now : confirmed))
                 .limit(MAX_EXPIRED_PER_PASS)
                 .toList()));
     }

@@ -50,7 +50,6 @@ public final class AlarmCommands implements Subsystem {
             Alarm.STORE_INCOMPLETE,
             Alarm.STORE_FULL,
             Alarm.DESCRIPTORS_USED,
-            Alarm.CLOCK_OFF,
             Alarm.XMPP_DISABLED,
             Alarm.ADDRESS_UNUSABLE,
             Alarm.RELAY_STOPPED);
@@ -137,6 +136,8 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.STORE_FULL,
                     Alarm.DESCRIPTORS_USED,
                     Alarm.CLOCK_OFF,
+                    Alarm.CLOCK_JUMPED,
+                    Alarm.STORE_TIME_AHEAD,
                     Alarm.BUDGET_EXHAUSTED,
                     Alarm.LIMIT_REACHED,
                     Alarm.TASK_FAILING -> new DiagnosticFinding(Layer.MACHINE, Set.of(), text, alarm.remedy());

@@ -197,7 +197,7 @@ public final class BridgeProbe {
     }
 
     private @Nullable String refused(String name, String jid) {
-        Instant since = Instant.now().minus(RECENT);
+        Instant since = parts.journal().now().minus(RECENT);
         String shown = TerminalEscaper.quoted(jid, RejectedRequestTracker.MAX_NAME_LENGTH);
         return parts.journal().refusals().stream()
                 .filter(line -> line.cause().isOfComponent()
