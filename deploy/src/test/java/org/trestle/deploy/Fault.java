@@ -102,7 +102,7 @@ enum Fault {
             scene.network.removeBandwidthLimit(node);
         }
     },
-    CLOCK("has a clock that jumps by up to two hours, and back", false) {
+    CLOCK("has a clock that jumps by between a minute and a year, and back", false) {
         @Override
         int node(Random random) {
             return Environment.CLOCK;
@@ -110,12 +110,32 @@ enum Fault {
 
         @Override
         void begin(Environment scene, int node) throws IOException {
-            scene.time.add(scene.random.nextInt(14_400) - 7_200);
+            int seconds = List.of(60, 7_200, 3 * 86_400, 365 * 86_400).get(scene.random.nextInt(4));
+            scene.time.add(scene.random.nextBoolean() ? seconds : -seconds);
         }
 
         @Override
         void end(Environment scene, int node) throws IOException {
             scene.time.add(0);
+        }
+    },
+    CLOCK_RESTART("is killed, and starts with a clock that is wrong by between a minute and a year", false) {
+        @Override
+        int node(Random random) {
+            return Environment.CLOCK;
+        }
+
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            scene.kill(node);
+            CLOCK.begin(scene, node);
+            scene.cluster.node(node).start();
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            pause(5_000); // The users send messages through the node while its clock is wrong.
+            CLOCK.end(scene, node);
         }
     },
     DISK("runs out of disk space and stops; space is freed, and it is started again", false) {

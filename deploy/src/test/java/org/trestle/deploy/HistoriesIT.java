@@ -235,7 +235,7 @@ final class HistoriesIT {
                     .map(word -> Fault.valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_')))
                     .collect(Collectors.toList());
         }
-        if (!FakeTime.isInstalled() && chosen.remove(Fault.CLOCK)) {
+        if (!FakeTime.isInstalled() && chosen.removeAll(List.of(Fault.CLOCK, Fault.CLOCK_RESTART))) {
             System.out.println("histories: SKIPPED: no clock jumps, because libfaketime is not installed");
         }
         return chosen;

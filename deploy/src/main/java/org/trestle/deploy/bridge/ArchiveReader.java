@@ -1,7 +1,9 @@
 package org.trestle.deploy.bridge;
 
+import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -21,12 +23,14 @@ import org.trestle.deploy.history.HistoryFile;
  */
 public final class ArchiveReader implements SimulatedXmppClient.Listener, AutoCloseable {
     private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration MAX_DATE_ERROR = Duration.ofSeconds(10);
     private static final int PAGE_MESSAGES = 250;
     private static final String QUERY_ID = "archive";
 
     // These patterns match only real tags, because angle brackets in a message's text are escaped.
     private static final Pattern RESULT = Pattern.compile("^<result xmlns='urn:xmpp:mam:2'[^>]*>");
     private static final Pattern FORWARDED = Pattern.compile("<message[^>]*>");
+    private static final Pattern DELAY = Pattern.compile("<delay [^>]*>");
     private static final Pattern LAST = Pattern.compile("<last [^>]*>([^<]+)</last>");
 
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -101,6 +105,7 @@ public final class ArchiveReader implements SimulatedXmppClient.Listener, AutoCl
 
     private void record(String owner, String result) {
         String message = find(FORWARDED, result).group();
+        requireDateOfThisRun(Instant.parse(attribute(find(DELAY, result).group(), "stamp")), message);
         String from = attribute(message, "from");
         boolean inRoom = attribute(message, "type").equals("groupchat");
         history.write(
@@ -111,6 +116,16 @@ public final class ArchiveReader implements SimulatedXmppClient.Listener, AutoCl
                 localPart(inRoom ? owner : attribute(message, "to")),
                 attribute(message, "id"),
                 attribute(find(RESULT, result).group(), "id"));
+    }
+
+    /** This process has sent all messages, so their dates lie within its lifetime, whatever the clock of a node says. */
+    private void requireDateOfThisRun(Instant date, String message) {
+        Instant started =
+                Instant.ofEpochMilli(ManagementFactory.getRuntimeMXBean().getStartTime());
+        if (date.isBefore(started.minus(MAX_DATE_ERROR))
+                || date.isAfter(Instant.now().plus(MAX_DATE_ERROR))) {
+            throw new IllegalStateException(node + " has archived " + message + " with the wrong date " + date);
+        }
     }
 
     private static Matcher find(Pattern pattern, String xml) {
