@@ -138,6 +138,15 @@ enum Fault {
             CLOCK.end(scene, node);
         }
     },
+    ROTATE_CA("replaces the cluster's CA and the keys of all nodes", false) {
+        @Override
+        void begin(Environment scene, int node) {
+            scene.cluster.node(node).command("xmpp", "cluster", "ca", "rotate");
+        }
+
+        @Override
+        void end(Environment scene, int node) {}
+    },
     DISK("runs out of disk space and stops; space is freed, and it is started again", false) {
         @Override
         int node(Random random) {

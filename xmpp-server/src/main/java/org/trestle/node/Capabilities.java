@@ -42,6 +42,7 @@ import org.trestle.operations.backup.schedule.BackupScheduleCapability;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.clock.ClockCommands;
+import org.trestle.operations.cluster.ClusterCaCommands;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
@@ -107,7 +108,10 @@ public final class Capabilities {
                     (node, core) ->
                             new ClusterCommands(node.cluster(), core.membership, core.pkiFiles, core.services.xmpp)),
             commands(MachineCommands::definitions, (node, core) -> core.machineCommands()),
-
+            commands(
+                    ClusterCaCommands::definitions,
+                    (node, core) -> new ClusterCaCommands(
+                            node.cluster(), core.runtime.cluster.certificates(), core.access.clusterKey)),
             commands(
                     ClockCommands::definitions,
                     (node, core) -> new ClockCommands(

@@ -144,7 +144,7 @@ final class NodeCore {
     }
 
     private List<String> fingerprints() {
-        return services.keys.keys().certificates().stream()
+        return services.keys.currentAndNext().stream()
                 .map(CertificateFingerprint::of)
                 .toList();
     }

@@ -10,6 +10,7 @@ import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
 import org.trestle.operations.clock.ClockAlarms;
+import org.trestle.operations.cluster.ClusterCertificateAlarms;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.operations.diagnostics.alarms.BackgroundTaskAlarms;
 import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
@@ -98,6 +99,7 @@ final class NodeMonitoring {
                         externalRelayAlarms,
                         addresses,
                         new ClockAlarms(cluster, cluster.time(), runtime.store.dateRepair()::futureDate),
+                        new ClusterCertificateAlarms(cluster, cluster.certificates(), timers::now),
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
                         new ServiceNotRunningAlarms(
                                 config.node().name(), services.xmpp::enabled, services.turn::startFailure),

@@ -96,7 +96,8 @@ final class XmppAndTurnWiring {
                 settings,
                 runtime.state,
                 new AcmeIssuer(options.acme(), issued, acmeNames),
-                timers::now);
+                timers::now,
+                timers::confirmedNow);
         cluster.services(() -> {
             ServerIdentity own = keys.own();
             return new TlsCredential(own.key(), own.chain());

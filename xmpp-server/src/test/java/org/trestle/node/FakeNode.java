@@ -87,6 +87,7 @@ import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.acme.FakeAcme;
 import org.trestle.operations.certificates.usage.FakeCertificateUses;
 import org.trestle.operations.clock.ClockCommands;
+import org.trestle.operations.cluster.ClusterCaCommands;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
@@ -473,6 +474,10 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
         fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this));
         fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));
+        fakes.addCommands(
+                ClusterCaCommands.definitions(),
+                new ClusterCaCommands(
+                        cluster(), new FakeClusterCertificates(cluster()), new ClusterKey(tables, new SecureRandom())));
         fakes.addCommands(
                 ClockCommands.definitions(),
                 new ClockCommands(

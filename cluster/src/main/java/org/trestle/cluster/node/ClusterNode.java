@@ -20,6 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterCertificates;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
@@ -38,12 +39,14 @@ import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.clock.ClockFile;
 import org.trestle.cluster.clock.ClockSynchronizer;
 import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.AdmissionProtocol;
+import org.trestle.cluster.membership.CertificateRenewer;
 import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.membership.MemberListFile;
@@ -75,6 +78,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     private final SiteRecoveryCommands siteRecovery;
     private final ExecutorService files;
     private final ClockSynchronizer time;
+    private final CertificateRenewer certificates;
     private volatile boolean closed;
 
     private ClusterNode(
@@ -91,6 +95,8 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         this.time = new ClockSynchronizer(
                 clock, this, this::voters, new ClockFile(components.settings().data(), clock, files)::save);
         host.beforeJoining(time::reset);
+        this.certificates = new CertificateRenewer(
+                this, host, host, new BackgroundTaskHealth("cluster-certificates", components.metrics()));
         this.commands = new MembershipCommands(host, components.links().nonMemberClient(), components.trust(), crashes);
         this.siteRecovery =
                 new SiteRecoveryCommands(host, commands, components.links().nonMemberClient(), components.rpc());
@@ -181,6 +187,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
 
     private CompletionStage<ClusterNode> begin() {
         time.start();
+        certificates.start();
         components.serving().listen(serves -> {
             if (serves) {
                 components.files().execute(this::replicateCa);
@@ -446,6 +453,10 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         return components.timers();
     }
 
+    public ClusterCertificates certificates() {
+        return certificates;
+    }
+
     public ClusterTime time() {
         return time;
     }
@@ -467,6 +478,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     public CompletionStage<Void> close() {
         closed = true;
         time.close();
+        certificates.close();
         siteRecovery.close();
         return host.stop().whenComplete((done, failure) -> {
             components.links().close();

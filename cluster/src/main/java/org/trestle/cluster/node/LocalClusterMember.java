@@ -40,6 +40,7 @@ import org.trestle.cluster.membership.TableDiffProtocol;
 import org.trestle.cluster.membership.TrustBundleStore;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.NodeIdentity;
+import org.trestle.cluster.pki.RenewableIdentity;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.MemberStatusListener;
 import org.trestle.cluster.state.StateHeapEstimator;
@@ -60,7 +61,7 @@ final class LocalClusterMember {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
     private final ClusterNodeDependencies components;
-    private final NodeIdentity identity;
+    private final RenewableIdentity identity;
     private final TransportFactory.Link link;
     private final ReplicatedLog log;
     private final AddressBook addressBook;
@@ -84,7 +85,7 @@ final class LocalClusterMember {
 
     private LocalClusterMember(
             ClusterNodeDependencies components,
-            NodeIdentity identity,
+            RenewableIdentity identity,
             TransportFactory.Link link,
             ReplicatedLog log,
             AddressBook addressBook,
@@ -209,12 +210,12 @@ final class LocalClusterMember {
             MembershipRequestHandler requests,
             ReplicatedLogFactory.Start startMode) {
         ClusterDataDirectorySwitcher directories = components.directories();
-        NodeIdentity identity;
+        RenewableIdentity identity;
         AddressBook addressBook;
         StaleStateGuard guard;
         ReplicatedLogFactory.Start start;
         try {
-            identity = NodeIdentity.load(directories.current);
+            identity = new RenewableIdentity(NodeIdentity.load(directories.current));
             addressBook = new AddressBook(
                     identity.node(), components.state(), components.tables(), MemberListFile.read(directories.current));
             guard = new StaleStateGuard(
@@ -356,9 +357,19 @@ final class LocalClusterMember {
 
     /** Returns the credential that this node presents to its peers. */
     TlsCredential credential() {
-        List<X509Certificate> chain = new ArrayList<>(List.of(identity.certificate()));
-        chain.addAll(identity.authorities());
-        return new TlsCredential(identity.key(), chain);
+        NodeIdentity now = identity.current();
+        List<X509Certificate> chain = new ArrayList<>(List.of(now.certificate()));
+        chain.addAll(now.authorities());
+        return new TlsCredential(now.key(), chain);
+    }
+
+    NodeIdentity identity() {
+        return identity.current();
+    }
+
+    void use(NodeIdentity renewed) {
+        identity.set(renewed);
+        link.transport().renew(renewed);
     }
 
     ReplicatedLog log() {

@@ -38,12 +38,14 @@ import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.AdmissionProtocol;
+import org.trestle.cluster.membership.CertificateRenewer;
 import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.membership.JoinLeaveNodeOperations;
 import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.membership.MembershipRequestHandler;
 import org.trestle.cluster.membership.TrustBundleStore;
+import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
@@ -59,7 +61,7 @@ import org.trestle.cluster.transport.TlsCredential;
  * Implements the operations that the join and leave procedures perform on the local node. It holds the
  * {@link LocalClusterMember} for the current cluster, and the components that survive a switch to another cluster.
  */
-final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
+final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, CertificateRenewer.IdentityHolder {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
     private final ClusterNodeDependencies components;
@@ -125,6 +127,20 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
     private @Nullable TlsCredential credential() {
         LocalClusterMember now = currentMember;
         return now == null ? null : now.credential();
+    }
+
+    @Override
+    public @Nullable NodeIdentity identity() {
+        LocalClusterMember now = currentMember;
+        return now == null ? null : now.identity();
+    }
+
+    @Override
+    public void use(NodeIdentity renewed) {
+        LocalClusterMember now = currentMember;
+        if (now != null && now.self().equals(renewed.node())) {
+            now.use(renewed);
+        }
     }
 
     void services(Supplier<@Nullable TlsCredential> certificate) {

@@ -14,6 +14,7 @@ import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -66,34 +67,31 @@ final class CertificateProfile {
         }
     }
 
-    static X509Certificate caCertificate(KeyPair keys, String name, Instant now) {
-        X500Name subject = new X500Name("CN=" + name);
+    /** Returns a CA certificate for {@code key}. The issuer is the CA itself, or its predecessor. */
+    static X509Certificate caCertificate(
+            X500Principal issuer,
+            PrivateKey issuerKey,
+            X500Principal subject,
+            PublicKey key,
+            Instant notBefore,
+            Instant now) {
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
-                subject,
-                serial(),
-                Date.from(now.minus(CLOCK_SKEW)),
-                Date.from(now.plus(CA_VALIDITY)),
-                subject,
-                keys.getPublic());
+                issuer, serial(), Date.from(notBefore), Date.from(now.plus(CA_VALIDITY)), subject, key);
         try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             builder.addExtension(
-                    Extension.subjectKeyIdentifier, false, extensions().createSubjectKeyIdentifier(keys.getPublic()));
+                    Extension.subjectKeyIdentifier, false, extensions().createSubjectKeyIdentifier(key));
         } catch (CertIOException impossible) {
             throw new IllegalStateException("cannot encode the certificate extensions", impossible);
         }
-        return sign(builder, keys.getPrivate());
+        return sign(builder, issuerKey);
     }
 
-    static X509Certificate node(X509Certificate issuer, PrivateKey issuerKey, NodeId node, PublicKey key, Instant now) {
+    static X509Certificate node(
+            X509Certificate issuer, PrivateKey issuerKey, NodeId node, PublicKey key, Instant notBefore, Instant now) {
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
-                issuer,
-                serial(),
-                Date.from(now.minus(CLOCK_SKEW)),
-                Date.from(now.plus(NODE_VALIDITY)),
-                subject(node),
-                key);
+                issuer, serial(), Date.from(notBefore), Date.from(now.plus(NODE_VALIDITY)), subject(node), key);
         try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));

@@ -8,7 +8,11 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
 import org.bouncycastle.pkcs.PKCSException;
@@ -21,38 +25,96 @@ import org.trestle.cluster.api.NodeId;
  * its certificate when it moves.
  */
 public final class ClusterCa {
+    /** A member that has missed more rotations than this must join again. */
+    private static final int MAX_PREDECESSORS = 4;
+
     private final PrivateKey key;
     private final X509Certificate certificate;
 
-    private ClusterCa(PrivateKey key, X509Certificate certificate) {
+    /** For each predecessor, newest first: its certificate for its successor, and its own certificate. */
+    private final List<X509Certificate> lineage;
+
+    private ClusterCa(PrivateKey key, X509Certificate certificate, List<X509Certificate> lineage) {
         this.key = key;
         this.certificate = certificate;
+        this.lineage = List.copyOf(lineage);
     }
 
     /** Creates a CA that is valid for twenty years from {@code now}. */
     public static ClusterCa create(Instant now) {
+        return create(now.minus(CertificateProfile.CLOCK_SKEW), now);
+    }
+
+    private static ClusterCa create(Instant notBefore, Instant now) {
         KeyPair keys = CertificateProfile.keyPair();
         // Each CA needs a unique name, because software that looks up issuers by name would confuse two CAs with the
         // same name.
         byte[] digest = CertificateFingerprint.sha256().digest(keys.getPublic().getEncoded());
-        String name = "Trestle cluster " + HexFormat.of().formatHex(digest, 0, 6);
-        return new ClusterCa(keys.getPrivate(), CertificateProfile.caCertificate(keys, name, now));
+        X500Principal name =
+                new X500Principal("CN=Trestle cluster " + HexFormat.of().formatHex(digest, 0, 6));
+        return new ClusterCa(
+                keys.getPrivate(),
+                CertificateProfile.caCertificate(name, keys.getPrivate(), name, keys.getPublic(), notBefore, now),
+                List.of());
+    }
+
+    /** Creates a CA with a new key, and certifies it, so that members which know only this CA accept its certificates. */
+    public ClusterCa successor(Instant now) {
+        ClusterCa next = create(notBefore(now), now);
+        X509Certificate cross = CertificateProfile.caCertificate(
+                certificate.getSubjectX500Principal(),
+                key,
+                next.certificate.getSubjectX500Principal(),
+                next.certificate.getPublicKey(),
+                notBefore(now),
+                now);
+        return new ClusterCa(
+                next.key,
+                next.certificate,
+                Stream.concat(Stream.of(cross, certificate), lineage.stream())
+                        .limit(2L * MAX_PREDECESSORS)
+                        .toList());
+    }
+
+    /** Renewed certificates are valid from the cluster's creation, because a returning member starts with an old time. */
+    private Instant notBefore(Instant now) {
+        return Collections.min(
+                List.of(certificate.getNotBefore().toInstant(), now.minus(CertificateProfile.CLOCK_SKEW)));
+    }
+
+    /** Returns whether a node certificate that was issued at {@code now} would be valid for longer than this CA. */
+    public boolean needsSuccessor(Instant now) {
+        return certificate.getNotAfter().toInstant().isBefore(now.plus(CertificateProfile.NODE_VALIDITY));
+    }
+
+    public boolean hasIssued(X509Certificate node) {
+        return CertificateProfile.issued(certificate, node);
+    }
+
+    List<X509Certificate> lineage() {
+        return lineage;
+    }
+
+    X509Certificate renew(NodeId node, PublicKey publicKey, Instant now) {
+        return CertificateProfile.node(certificate, key, node, publicKey, notBefore(now), now);
     }
 
     /** Parses the output of {@link #encode}. Fails if the key does not match the certificate. */
     public static ClusterCa decode(byte[] pem) throws IOException {
         String subject = "the cluster's CA";
         PrivateKey key = Pem.ecKey(Pem.text(pem), subject);
-        X509Certificate certificate = Pem.certificates(Pem.text(pem), subject).get(0);
+        List<X509Certificate> certificates = Pem.certificates(Pem.text(pem), subject);
+        X509Certificate certificate = certificates.get(0);
         if (!CertificateProfile.keyMatches(key, certificate)) {
             throw new IOException("the key and the certificate of the cluster's CA do not belong together");
         }
-        return new ClusterCa(key, certificate);
+        return new ClusterCa(key, certificate, certificates.subList(1, certificates.size()));
     }
 
-    /** Returns the private key and the certificate as PEM. The result is a cluster-wide secret. */
+    /** Returns the private key and the certificates as PEM. The result is a cluster-wide secret. */
     public byte[] encode() {
-        return Pem.encode(Pem.object(key), Pem.object(certificate)).getBytes(StandardCharsets.US_ASCII);
+        return (Pem.encode(Pem.object(key), Pem.object(certificate)) + Pem.encode(lineage))
+                .getBytes(StandardCharsets.US_ASCII);
     }
 
     public X509Certificate certificate() {
@@ -71,7 +133,8 @@ public final class ClusterCa {
 
     /** Issues a ten-year certificate that identifies the holder of {@code publicKey} as {@code node}. */
     public X509Certificate issue(NodeId node, PublicKey publicKey, Instant now) {
-        return CertificateProfile.node(certificate, key, node, publicKey, now);
+        return CertificateProfile.node(
+                certificate, key, node, publicKey, now.minus(CertificateProfile.CLOCK_SKEW), now);
     }
 
     /**

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.bouncycastle.util.io.pem.PemObject;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.transport.NodeIdSubjectAltName;
@@ -16,13 +16,22 @@ import org.trestle.cluster.transport.TransportIdentity;
 
 /**
  * The identity of this node: its ID, its key, the certificate that binds the two, and the CA that issued it. It is
- * stored as four files in one directory: {@code node.id}, {@code node.key}, {@code node.crt} and {@code ca.crt}.
+ * stored as four files in one directory: {@code node.id}, {@code node.key}, {@code node.crt} and {@code ca.crt}. A fifth,
+ * {@code members.crt}, has the members' recorded certificates, which the node needs before it can read its log. Immutable.
  */
 public final class NodeIdentity implements TransportIdentity {
     private static final String ID = "node.id";
     private static final String KEY = "node.key";
     private static final String CERTIFICATE = "node.crt";
     private static final String CA_FILE = "ca.crt";
+    private static final String MEMBERS = "members.crt";
+
+    /** Holds a new key and its certificates while their files are being replaced, and takes precedence over those. */
+    private static final String RENEWAL = "renewal.pem";
+
+    /** A key is replaced at this age, which leaves nine years for a node that is switched off. */
+    private static final Duration RENEWAL_AGE = Duration.ofDays(365);
+
     private static final String REMEDY = "restore it from a backup of this node, or move the directory away and run"
             + " \"xmpp cluster join\" again, which gives the node a new identity";
 
@@ -30,8 +39,22 @@ public final class NodeIdentity implements TransportIdentity {
     private final PrivateKey key;
     private final X509Certificate certificate;
     private final List<X509Certificate> authorities;
+    private final List<X509Certificate> lineage;
+    private final List<X509Certificate> members;
 
     private NodeIdentity(NodeId node, PrivateKey key, X509Certificate certificate, List<X509Certificate> authorities) {
+        this(node, key, certificate, authorities, List.of(), List.of());
+    }
+
+    private NodeIdentity(
+            NodeId node,
+            PrivateKey key,
+            X509Certificate certificate,
+            List<X509Certificate> authorities,
+            List<X509Certificate> lineage,
+            List<X509Certificate> members) {
+        this.lineage = List.copyOf(lineage);
+        this.members = List.copyOf(members);
         this.node = node;
         this.key = key;
         this.certificate = certificate;
@@ -43,6 +66,34 @@ public final class NodeIdentity implements TransportIdentity {
         NodeKey key = NodeKey.create(node);
         return new NodeIdentity(
                 node, key.privateKey(), ca.issue(node, key.publicKey(), now), List.of(ca.certificate()));
+    }
+
+    /** Returns whether {@code ca} has not issued the certificate, or it is a year old, or it is not valid yet. */
+    public boolean needsRenewal(ClusterCa ca, Instant now) {
+        Instant issued = certificate.getNotAfter().toInstant().minus(CertificateProfile.NODE_VALIDITY);
+        return !authorities.contains(ca.certificate())
+                || issued.plus(RENEWAL_AGE).isBefore(now)
+                || certificate.getNotBefore().toInstant().isAfter(now);
+    }
+
+    /** Returns this node's identity with a new key, and a certificate from {@code ca}. */
+    public NodeIdentity renewed(ClusterCa ca, Instant now) {
+        NodeKey next = NodeKey.create(node);
+        return new NodeIdentity(
+                node,
+                next.privateKey(),
+                ca.renew(node, next.publicKey(), now),
+                List.of(ca.certificate()),
+                ca.lineage(),
+                members);
+    }
+
+    /** Returns this identity with the lineage of its CA and the members' certificates. Returns this if it has both. */
+    public NodeIdentity withTrust(ClusterCa ca, List<X509Certificate> recorded) {
+        List<X509Certificate> known = authorities.contains(ca.certificate()) ? ca.lineage() : lineage;
+        return known.equals(lineage) && recorded.equals(members)
+                ? this
+                : new NodeIdentity(node, key, certificate, authorities, known, recorded);
     }
 
     /** Assembles an identity. Fails with a descriptive message if the parts do not match. */
@@ -72,19 +123,30 @@ public final class NodeIdentity implements TransportIdentity {
         Path certificateFile = directory.resolve(CERTIFICATE);
         Path authoritiesFile = directory.resolve(CA_FILE);
         NodeId node = nodeId(idFile);
+        Path membersFile = directory.resolve(MEMBERS);
+        List<X509Certificate> members = Files.exists(membersFile) ? certificates(membersFile) : List.of();
+        boolean wasInterrupted = Files.exists(directory.resolve(RENEWAL));
+        if (wasInterrupted) {
+            keyFile = directory.resolve(RENEWAL);
+            certificateFile = keyFile;
+            authoritiesFile = keyFile;
+        }
         PrivateKey key = Pem.ecKey(KeyFiles.read(keyFile, REMEDY), keyFile.toString());
-        X509Certificate certificate = Pem.certificates(
-                        KeyFiles.read(certificateFile, REMEDY), certificateFile.toString())
-                .get(0);
+        List<X509Certificate> chain = certificates(certificateFile);
+        int end = wasInterrupted ? Math.max(1, chain.size() - 1) : chain.size();
         List<X509Certificate> authorities =
-                Pem.certificates(KeyFiles.read(authoritiesFile, REMEDY), authoritiesFile.toString());
-        NodeIdentity identity = new NodeIdentity(node, key, certificate, authorities);
+                wasInterrupted ? chain.subList(end, chain.size()) : certificates(authoritiesFile);
+        NodeIdentity identity = new NodeIdentity(node, key, chain.get(0), authorities, chain.subList(1, end), members);
         String mismatch = identity.findMismatch(
                 keyFile.toString(), certificateFile.toString(), authoritiesFile.toString(), idFile.toString());
         if (!mismatch.isEmpty()) {
             throw new IOException(mismatch + ": " + REMEDY);
         }
         return identity;
+    }
+
+    private static List<X509Certificate> certificates(Path file) throws IOException {
+        return Pem.certificates(KeyFiles.read(file, REMEDY), file.toString());
     }
 
     private static NodeId nodeId(Path file) throws IOException {
@@ -107,9 +169,22 @@ public final class NodeIdentity implements TransportIdentity {
             DurableFiles.delete(directory.resolve(ID));
             KeyFiles.write(directory.resolve(KEY), Pem.encode(Pem.object(key)));
         }
-        KeyFiles.write(directory.resolve(CA_FILE), authoritiesPem());
-        KeyFiles.write(directory.resolve(CERTIFICATE), Pem.encode(Pem.object(certificate)));
+        KeyFiles.write(directory.resolve(CA_FILE), Pem.encode(authorities));
+        KeyFiles.write(directory.resolve(CERTIFICATE), chainPem());
         KeyFiles.write(directory.resolve(ID), node.value() + "\n");
+    }
+
+    /** Replaces an earlier identity of this node. After a crash, {@link #load} returns either that one or this one. */
+    public void replace(Path directory) throws IOException {
+        if (!members.isEmpty()) {
+            KeyFiles.write(directory.resolve(MEMBERS), Pem.encode(members));
+        }
+        String keyPem = Pem.encode(Pem.object(key));
+        KeyFiles.write(directory.resolve(RENEWAL), keyPem + chainPem() + Pem.encode(authorities.subList(0, 1)));
+        KeyFiles.write(directory.resolve(KEY), keyPem);
+        KeyFiles.write(directory.resolve(CERTIFICATE), chainPem());
+        KeyFiles.write(directory.resolve(CA_FILE), Pem.encode(authorities));
+        DurableFiles.delete(directory.resolve(RENEWAL));
     }
 
     private boolean keepsKeyOf(Path directory) {
@@ -123,8 +198,8 @@ public final class NodeIdentity implements TransportIdentity {
         }
     }
 
-    private String authoritiesPem() {
-        return Pem.encode(authorities.stream().map(Pem::object).toArray(PemObject[]::new));
+    private String chainPem() {
+        return Pem.encode(Pem.object(certificate)) + Pem.encode(lineage);
     }
 
     private String findMismatch(String keyName, String certificateName, String authorityName, String idName) {
@@ -163,6 +238,16 @@ public final class NodeIdentity implements TransportIdentity {
     @Override
     public List<X509Certificate> authorities() {
         return authorities;
+    }
+
+    @Override
+    public List<X509Certificate> lineage() {
+        return lineage;
+    }
+
+    @Override
+    public List<X509Certificate> memberCertificates() {
+        return members;
     }
 
     @Override

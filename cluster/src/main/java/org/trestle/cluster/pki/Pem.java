@@ -38,6 +38,10 @@ final class Pem {
         return text.toString();
     }
 
+    static String encode(List<X509Certificate> certificates) {
+        return encode(certificates.stream().map(Pem::object).toArray(PemObject[]::new));
+    }
+
     static PemObject object(X509Certificate certificate) {
         try {
             return new PemObject(CERTIFICATE, certificate.getEncoded());

@@ -5,27 +5,39 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * Trusts a certificate that the cluster's CA issued directly, that has the right key usage, is currently valid, and
- * names exactly one node. The system trust store and host names are ignored.
+ * Trusts a certificate that the cluster's CA or a successor issued directly, that has the right key usage, is currently
+ * valid, and names exactly one node. It also trusts the {@linkplain TransportIdentity#memberCertificates recorded
+ * certificates} of the members. The system trust store and host names are ignored.
  */
 final class ClusterCaTrustManager extends X509ExtendedTrustManager {
     private static final String SERVER = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT = "1.3.6.1.5.5.7.3.2";
 
+    /** Limits the signatures that an unauthenticated peer can make this node verify. */
+    private static final int MAX_CHAIN_CERTIFICATES = 10;
+
     private final List<X509Certificate> authorities;
+    private final List<X509Certificate> members;
     private final Supplier<Instant> now;
     private final ClockSkewDetector clock;
 
-    ClusterCaTrustManager(List<X509Certificate> authorities, Supplier<Instant> now, ClockSkewDetector clock) {
+    ClusterCaTrustManager(
+            List<X509Certificate> authorities,
+            List<X509Certificate> members,
+            Supplier<Instant> now,
+            ClockSkewDetector clock) {
         this.authorities = List.copyOf(authorities);
+        this.members = List.copyOf(members);
         this.now = now;
         this.clock = clock;
     }
@@ -36,8 +48,12 @@ final class ClusterCaTrustManager extends X509ExtendedTrustManager {
         return clock.problem(now.get());
     }
 
-    /** Verifies {@code certificate} for server or client use, and returns the node that it identifies. */
-    NodeId node(X509Certificate certificate, boolean asServer) throws CertificateException {
+    /** Verifies the first certificate of {@code chain} for server or client use, and returns the node that it identifies. */
+    NodeId node(List<X509Certificate> chain, boolean asServer) throws CertificateException {
+        X509Certificate certificate = chain.get(0);
+        if (members.contains(certificate)) {
+            return NodeIdSubjectAltName.of(certificate);
+        }
         Instant time = now.get();
         clock.check(certificate, time);
         if (certificate.getBasicConstraints() >= 0) {
@@ -47,12 +63,33 @@ final class ClusterCaTrustManager extends X509ExtendedTrustManager {
         if (purposes == null || !purposes.contains(asServer ? SERVER : CLIENT)) {
             throw new CertificateException("the certificate is not for a " + (asServer ? "server" : "client"));
         }
-        clock.check(issuer(certificate), time);
+        clock.check(issuer(certificate, withSuccessors(chain)), time);
         return NodeIdSubjectAltName.of(certificate);
     }
 
-    private X509Certificate issuer(X509Certificate certificate) throws CertificateException {
-        for (X509Certificate authority : authorities) {
+    /** Returns the trusted CAs, and those in the chain that one of them has certified, directly or through each other. */
+    private List<X509Certificate> withSuccessors(List<X509Certificate> chain) throws CertificateException {
+        List<X509Certificate> trusted = new ArrayList<>(authorities);
+        for (int i = Math.min(chain.size(), MAX_CHAIN_CERTIFICATES) - 1; i > 0; i--) {
+            X509Certificate successor = chain.get(i);
+            if (successor.getBasicConstraints() >= 0
+                    && hasName(trusted, successor.getIssuerX500Principal())
+                    && !hasName(trusted, successor.getSubjectX500Principal())) {
+                issuer(successor, trusted);
+                trusted.add(successor);
+            }
+        }
+        return trusted;
+    }
+
+    private static boolean hasName(List<X509Certificate> certificates, X500Principal name) {
+        return certificates.stream()
+                .anyMatch(each -> each.getSubjectX500Principal().equals(name));
+    }
+
+    private static X509Certificate issuer(X509Certificate certificate, List<X509Certificate> trusted)
+            throws CertificateException {
+        for (X509Certificate authority : trusted) {
             if (authority.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
                 try {
                     certificate.verify(authority.getPublicKey());
@@ -69,7 +106,7 @@ final class ClusterCaTrustManager extends X509ExtendedTrustManager {
         if (chain == null || chain.length == 0) {
             throw new CertificateException("no certificate");
         }
-        node(chain[0], asServer);
+        node(List.of(chain), asServer);
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -112,7 +111,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     private void onHandshake(ChannelHandlerContext ctx) {
         NodeId node;
         try {
-            node = tls.peer(ctx.pipeline().get(SslHandler.class).engine().getSession(), false);
+            node = context.authenticate(ctx.channel(), false);
         } catch (CertificateException untrusted) {
             reject(TransportMeters.Reason.STRANGER);
             return;

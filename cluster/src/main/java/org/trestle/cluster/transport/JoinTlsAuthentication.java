@@ -68,8 +68,8 @@ public sealed interface JoinTlsAuthentication {
         for (X509Certificate sent : chain) {
             if (MessageDigest.isEqual(HexFormat.of().parseHex(ca), PeerTls.binding(sent))) {
                 checkAuthority(sent);
-                new ClusterCaTrustManager(List.of(sent), now, new ClockSkewDetector(message -> {}))
-                        .node(chain.get(0), true);
+                new ClusterCaTrustManager(List.of(sent), List.of(), now, new ClockSkewDetector(message -> {}))
+                        .node(chain, true);
                 return;
             }
         }

@@ -117,6 +117,12 @@ public final class NettyTransport implements PeerTransport {
         }
     }
 
+    @Override
+    public void renew(TransportIdentity identity) {
+        context.identity(identity);
+        context.closeUntrusted();
+    }
+
     /** Sets the policy for joining nodes. None is admitted until this is called. */
     public void joinAdmission(JoinPolicy policy) {
         joinAdmission.policy(policy);

@@ -127,8 +127,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     private void onHandshake(ChannelHandlerContext ctx) {
         NodeId expected = link.peer().node();
         try {
-            NodeId found =
-                    tls.peer(ctx.pipeline().get(SslHandler.class).engine().getSession(), true);
+            NodeId found = context.authenticate(ctx.channel(), true);
             if (!found.equals(expected)) {
                 context.meters.rejected(TransportMeters.Reason.STRANGER);
                 end(Kind.UNREACHABLE, "another node answers there: " + found);

@@ -1,6 +1,7 @@
 package org.trestle.cluster.transport;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -15,7 +16,10 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -66,6 +70,11 @@ final class PeerLinkDependencies {
     /** Peers with an incompatible protocol version, each of which is logged once. */
     private final Set<NodeId> incompatible = ConcurrentHashMap.newKeySet();
 
+    /** The connections whose peers have been authenticated. */
+    private final Map<Channel, PeerChain> authenticated = new ConcurrentHashMap<>();
+
+    private record PeerChain(List<X509Certificate> certificates, boolean isServer) {}
+
     private final boolean epoll;
     private volatile PeerTls tls;
     private volatile Map<NodeId, Peer> addressBook = Map.of();
@@ -99,6 +108,27 @@ final class PeerLinkDependencies {
 
     void identity(TransportIdentity identity) {
         tls = new PeerTls(identity, timers::now);
+    }
+
+    /** Returns the ID of the peer after the handshake. The connection is closed if the peer later loses this node's trust. */
+    NodeId authenticate(Channel channel, boolean isServer) throws CertificateException {
+        PeerChain chain = new PeerChain(
+                PeerTls.chain(channel.pipeline().get(SslHandler.class).engine().getSession()), isServer);
+        // The connection is registered before the check, so that a concurrent change of the trust cannot miss it.
+        authenticated.put(channel, chain);
+        channel.closeFuture().addListener(closed -> authenticated.remove(channel));
+        return tls.peer(chain.certificates, isServer);
+    }
+
+    void closeUntrusted() {
+        authenticated.forEach((channel, chain) -> {
+            try {
+                tls.peer(chain.certificates, chain.isServer);
+            } catch (CertificateException untrusted) {
+                LOG.debug("closing the connection with {}: {}", channel.remoteAddress(), untrusted.getMessage());
+                channel.close();
+            }
+        });
     }
 
     Map<NodeId, Peer> addressBook() {

@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -42,6 +43,7 @@ final class PeerTls {
         this.identity = identity;
         this.trust = new ClusterCaTrustManager(
                 identity.authorities(),
+                identity.memberCertificates(),
                 now,
                 new ClockSkewDetector(
                         message -> LOG.warn("this node and its peers reject each other's certificates: {}", message)));
@@ -55,6 +57,7 @@ final class PeerTls {
                 chain.add(authority);
             }
         }
+        chain.addAll(identity.lineage());
         this.credential = new TlsCredential(identity.key(), chain);
         this.dialling = forNodes(SslContextBuilder.forClient().keyManager(credential.keys()));
         this.accepting = forNodes(SslContextBuilder.forServer(credential.keys()).clientAuth(ClientAuth.REQUIRE));
@@ -147,19 +150,27 @@ final class PeerTls {
         return engine;
     }
 
-    /** Returns the ID of the authenticated peer after the handshake. */
-    NodeId peer(SSLSession session, boolean isServer) throws CertificateException {
-        return trust.node(certificate(session), isServer);
+    /** Verifies a peer's certificates, and returns its ID. */
+    NodeId peer(List<X509Certificate> chain, boolean isServer) throws CertificateException {
+        return trust.node(chain, isServer);
     }
 
     static X509Certificate certificate(SSLSession session) throws CertificateException {
+        return chain(session).get(0);
+    }
+
+    static List<X509Certificate> chain(SSLSession session) throws CertificateException {
+        List<X509Certificate> chain = new ArrayList<>();
         try {
-            if (session.getPeerCertificates()[0] instanceof X509Certificate certificate) {
-                return certificate;
+            for (Certificate each : session.getPeerCertificates()) {
+                if (!(each instanceof X509Certificate certificate)) {
+                    throw new CertificateException("the certificate is not X.509");
+                }
+                chain.add(certificate);
             }
-            throw new CertificateException("the certificate is not X.509");
         } catch (SSLPeerUnverifiedException none) {
             throw new CertificateException("no certificate", none);
         }
+        return chain;
     }
 }

@@ -101,6 +101,12 @@ public interface PeerTransport {
     }
 
     /**
+     * Uses another key or other trusted certificates of the same node from now on. Only the connections whose peers are no
+     * longer trusted are closed.
+     */
+    default void renew(TransportIdentity identity) {}
+
+    /**
      * Returns whether all connections to the node were closed in a way that indicates that its process exited. A
      * firewall that rejects connections does not cause a false positive, but the exit of a TCP proxy between the nodes
      * does.

@@ -18,6 +18,22 @@ public interface TransportIdentity {
      */
     X509Certificate certificate();
 
-    /** Returns the cluster's CA, or two while it is being replaced. No other CA is trusted. */
+    /** Returns the cluster's CA. No other CA is trusted, unless this one has certified it as its successor. */
     List<X509Certificate> authorities();
+
+    /**
+     * Returns the certificates that lead from the cluster's former CAs to the current one, newest first. The node presents
+     * them to members that have missed a rotation.
+     */
+    default List<X509Certificate> lineage() {
+        return List.of();
+    }
+
+    /**
+     * Returns the certificates that the members have recorded in the log. These are accepted whatever their issuer and
+     * dates, so that a member can return and renew its certificate after any absence.
+     */
+    default List<X509Certificate> memberCertificates() {
+        return List.of();
+    }
 }

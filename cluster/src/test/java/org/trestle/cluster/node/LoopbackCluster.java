@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -54,6 +56,34 @@ final class LoopbackCluster implements AutoCloseable {
     private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(4, NioIoHandler.newFactory());
     private final Timers timers = new SystemTimers(loops.next());
     private final List<ClusterNode> open = new ArrayList<>();
+    private volatile Duration clockOffset = Duration.ZERO;
+
+    /** Sets by how much the wall clocks of all nodes are ahead. */
+    void setClocks(Duration ahead) {
+        clockOffset = ahead;
+    }
+
+    private final class MachineClock implements Timers {
+        @Override
+        public long nanos() {
+            return timers.nanos();
+        }
+
+        @Override
+        public Instant now() {
+            return timers.now().plus(clockOffset);
+        }
+
+        @Override
+        public Timer after(Duration delay, Runnable task) {
+            return timers.after(delay, task);
+        }
+
+        @Override
+        public Timers on(ScheduledExecutorService loop) {
+            return timers.on(loop);
+        }
+    }
 
     /** The event loops that a node shares with its clients. */
     EventLoopGroup clientLoops() {
@@ -82,7 +112,7 @@ final class LoopbackCluster implements AutoCloseable {
 
     ClusterNode open(ClusterSettings settings, CrashPoint crashes) throws Exception {
         SimpleMeterRegistry metrics = new SimpleMeterRegistry();
-        ClusterClock clock = new ClusterClock(timers, ClockFile.read(settings.data()));
+        ClusterClock clock = new ClusterClock(new MachineClock(), ClockFile.read(settings.data()));
         ClusterNode node = await(ClusterNode.open(
                 settings,
                 loops.next(),

@@ -120,4 +120,27 @@ final class NodeIdentityTest {
         return assertThrows(IOException.class, () -> NodeIdentity.load(directory))
                 .getMessage();
     }
+
+    @Test
+    void aRenewalThatIsInterruptedAtAnyFileLeavesAUsableIdentity() throws Exception {
+        NodeIdentity old = NodeIdentity.create(NODE, ca, NOW);
+        ClusterCa next = ca.successor(NOW);
+        NodeIdentity renewed = old.renewed(next, NOW).withTrust(next, List.of(old.certificate()));
+        for (String file : List.of("members.crt", "renewal.pem", "node.key", "node.crt", "ca.crt")) {
+            Path directory = root.resolve("before-" + file);
+            old.save(directory);
+            Path obstacle = Files.createDirectories(directory.resolve(file + ".new/obstacle"));
+            assertThrows(IOException.class, () -> renewed.replace(directory));
+            NodeIdentity expected = Files.exists(directory.resolve("renewal.pem")) ? renewed : old;
+            assertEquals(expected.certificate(), NodeIdentity.load(directory).certificate());
+            assertEquals(expected.lineage(), NodeIdentity.load(directory).lineage());
+
+            Files.delete(obstacle);
+            renewed.replace(directory);
+            NodeIdentity loaded = NodeIdentity.load(directory);
+            assertEquals(renewed.lineage(), loaded.lineage());
+            assertEquals(List.of(old.certificate()), loaded.memberCertificates());
+            assertFalse(loaded.needsRenewal(ClusterCa.decode(next.encode()), NOW));
+        }
+    }
 }

@@ -17,6 +17,7 @@ import java.net.ServerSocket;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.PeerException.Kind;
 
 @Tag("slow")
@@ -311,5 +313,22 @@ final class NettyTransportTest {
         a.identity(mesh.identity(C));
         assertEquals(C, a.self());
         assertEquals(C.value(), new String(await(a.request(B, "who", new byte[0], LONG)), UTF));
+    }
+
+    @Test
+    void closesAConnectionWhoseCertificateIsNoLongerTrusted() throws Exception {
+        NettyTransport a = mesh.open(A);
+        NettyTransport b = mesh.open(B);
+        CompletableFuture<Void> received = new CompletableFuture<>();
+        b.handle("wait", (from, body) -> {
+            received.complete(null);
+            return new CompletableFuture<>();
+        });
+        mesh.introduce();
+        CompletableFuture<byte[]> open =
+                a.request(B, "wait", new byte[0], Duration.ofHours(1)).toCompletableFuture();
+        await(received);
+        b.renew(NodeIdentity.create(B, mesh.ca.successor(Instant.now()), Instant.now()));
+        assertEquals(true, await(open.handle((answer, failure) -> failure != null)));
     }
 }

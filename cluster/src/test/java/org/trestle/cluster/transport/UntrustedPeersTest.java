@@ -19,6 +19,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
@@ -151,8 +152,8 @@ final class UntrustedPeersTest {
     @Test
     void doesNotAcceptTheCaCertificateAsANode() {
         ClusterCaTrustManager trust = new ClusterCaTrustManager(
-                List.of(mesh.ca.certificate()), Instant::now, new ClockSkewDetector(words -> {}));
-        assertThrows(CertificateException.class, () -> trust.node(mesh.ca.certificate(), false));
+                List.of(mesh.ca.certificate()), List.of(), Instant::now, new ClockSkewDetector(words -> {}));
+        assertThrows(CertificateException.class, () -> trust.node(List.of(mesh.ca.certificate()), false));
     }
 
     @Test
@@ -292,5 +293,25 @@ final class UntrustedPeersTest {
 
     private static Date day(int days) {
         return Date.from(Instant.now().plus(Duration.ofDays(days)));
+    }
+
+    @Test
+    void aReplacedCaCertifiesNobodyButRecordedCertificatesStayValid() throws Exception {
+        Instant now = Instant.now();
+        NodeIdentity recorded = NodeIdentity.create(B, mesh.ca, now.minus(Duration.ofDays(20 * 365)));
+        NodeIdentity forged = NodeIdentity.create(B, mesh.ca, now);
+        ClusterCa next = mesh.ca.successor(now);
+        NodeIdentity fromOtherSuccessor = forged.renewed(mesh.ca.successor(now), now);
+        PeerTls rotated = new PeerTls(
+                NodeIdentity.create(A, next, now).withTrust(next, List.of(recorded.certificate())), Instant::now);
+
+        assertEquals(B, rotated.peer(chainOf(recorded), false));
+        assertEquals(B, rotated.peer(chainOf(forged.renewed(next.successor(now).successor(now), now)), false));
+        assertThrows(CertificateException.class, () -> rotated.peer(chainOf(forged), false));
+        assertThrows(CertificateException.class, () -> rotated.peer(chainOf(fromOtherSuccessor), false));
+    }
+
+    private static List<X509Certificate> chainOf(NodeIdentity identity) {
+        return new PeerTls(identity, Instant::now).credential().chain();
     }
 }

@@ -50,6 +50,13 @@ public final class ClusterKey {
         return tables.commit(change).thenAccept(outcome -> {});
     }
 
+    /** Replaces the key. This ends the browser sessions of single sign-on. */
+    public CompletionStage<Void> replace() {
+        byte[] fresh = new byte[OCTETS];
+        random.nextBytes(fresh);
+        return tables.commit(Change.of().put(TABLE, ROW, fresh).build()).thenAccept(outcome -> {});
+    }
+
     /**
      * Derives 32 bytes from the cluster key, the purpose and the input. If the cluster has no key yet, this starts
      * creating it and uses a temporary key of this process.

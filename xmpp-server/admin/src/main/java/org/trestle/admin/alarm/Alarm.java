@@ -63,6 +63,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A renewed certificate could not be obtained or loaded. The previous certificate remains in use. */
     public static final String CERTIFICATE_NOT_RENEWED = "certificateNotRenewed";
 
+    /** The cluster's CA or a certificate between members expires within a year, or a member has missed a rotation of the CA. */
+    public static final String CLUSTER_CERTIFICATE_NOT_RENEWED = "clusterCertificateNotRenewed";
+
     /** The XMPP service is disabled on a node. */
     public static final String XMPP_DISABLED = "xmppDisabled";
 

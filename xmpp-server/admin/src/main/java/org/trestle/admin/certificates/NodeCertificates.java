@@ -1,6 +1,7 @@
 package org.trestle.admin.certificates;
 
 import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +51,7 @@ public final class NodeCertificates {
     private final CertificateValidator validator;
     private final TlsIdentityProvider source;
     private final Supplier<Instant> clock;
+    private final Supplier<Instant> confirmedClock;
     private final SniKeyManager keys;
     private final CertificateExpiryTracker expiry = new CertificateExpiryTracker();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -77,12 +80,14 @@ public final class NodeCertificates {
             ClusterWideSettingsStore settings,
             LocalNodeSettings state,
             Issuer issuer,
-            Supplier<Instant> clock)
+            Supplier<Instant> clock,
+            Supplier<Instant> confirmedClock)
             throws PkiException {
         this.issuer = issuer;
         this.config = config;
         this.settings = settings;
         this.clock = clock;
+        this.confirmedClock = confirmedClock;
         this.selfSigned = new SelfSignedIdentityStore(config.data(), new SecureRandom());
         this.validator = CertificateValidator.of(config);
         this.source = new TlsIdentityProvider(new TlsIdentityProvider.Dependencies(
@@ -93,12 +98,18 @@ public final class NodeCertificates {
 
     private ServerIdentity withoutFiles() throws PkiException {
         ServerIdentity issued = issuer.issued(clock.get());
-        return issued == null ? selfSigned.identity(names(), published(), clock.get()) : issued;
+        return issued == null ? selfSigned.identity(names(), published(), clock.get(), confirmedClock.get()) : issued;
     }
 
     /** Returns the keys from which TLS handshakes choose. */
     public SniKeyManager keys() {
         return keys;
+    }
+
+    /** Returns the certificates that the node presents, the default one first, and the one that it will present next. */
+    public List<X509Certificate> currentAndNext() {
+        return Stream.concat(keys.certificates().stream(), Stream.ofNullable(selfSigned.successor()))
+                .toList();
     }
 
     /** Returns the node's own key and certificate. */
@@ -229,7 +240,8 @@ public final class NodeCertificates {
             if (fresh.equals(issuer.issued(clock.get()))) {
                 for (String domain : served()) {
                     if (!byDomain.containsKey(domain) && !fresh.covers(domain) && issuer.omits(domain)) {
-                        byDomain.put(domain, selfSigned.identity(names(), published(), clock.get()));
+                        byDomain.put(
+                                domain, selfSigned.identity(names(), published(), clock.get(), confirmedClock.get()));
                     }
                 }
             }

@@ -55,6 +55,7 @@ final class NodeCertificatesTest {
                 settings,
                 state,
                 now -> null,
+                Instant::now,
                 Instant::now);
     }
 
@@ -120,6 +121,7 @@ final class NodeCertificatesTest {
                 settings,
                 state,
                 issuer,
+                Instant::now,
                 Instant::now);
         keys.renew(state);
         assertEquals("CN=issued", shownFor("example.com"));

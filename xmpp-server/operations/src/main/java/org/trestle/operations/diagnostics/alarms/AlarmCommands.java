@@ -119,6 +119,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.PEER_DOUBLE,
                     Alarm.PEER_CLONED,
                     Alarm.HISTORY_FORKED,
+                    Alarm.CLUSTER_CERTIFICATE_NOT_RENEWED,
                     Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
             case Alarm.BRIDGE_REFUSED ->
                 new DiagnosticFinding(Layer.LOGIN, Set.of(HealthCheckCategory.BRIDGES), text, alarm.remedy());
