@@ -18,10 +18,17 @@ import org.trestle.cluster.api.Tables;
  */
 final class JoinDataLossCheck {
     /**
-     * Tables of transient data, whose loss does not matter: users' last-seen times, and which session is reading a
-     * user's offline messages.
+     * Tables of transient data, whose loss does not matter: users' last-seen times, which session is reading a
+     * user's offline messages, and the counters of calls.
      */
-    private static final Set<String> TRANSIENT_TABLES = Set.of("of-account.last-seen", "of-account.offline-taker");
+    private static final Set<String> TRANSIENT_TABLES =
+            Set.of("of-account.last-seen", "of-account.offline-taker", "call-totals");
+
+    /**
+     * The settings that a new node gives itself with its first domain. An upgraded cluster lacks them, which must not keep the
+     * node from joining it.
+     */
+    private static final Set<String> INITIAL_SETTINGS = Set.of("api.cisco_page_sizes");
 
     /**
      * The tables of operator accounts. Only the keys (account names) of their rows are compared with the cluster's
@@ -51,10 +58,19 @@ final class JoinDataLossCheck {
             if (!name.equals(MembershipMetadataTable.TABLE)
                     && !name.startsWith(".")
                     && !TRANSIENT_TABLES.contains(name)) {
-                done = done.thenCompose(before -> table(name, tables.rows(name)));
+                done = done.thenCompose(before -> table(name, enteredRows(tables, name)));
             }
         }
         return done.thenApply(all -> losses);
+    }
+
+    private static List<Row> enteredRows(Tables tables, String name) {
+        List<Row> rows = tables.rows(name);
+        return name.equals("settings")
+                ? rows.stream()
+                        .filter(row -> !INITIAL_SETTINGS.contains(row.key()))
+                        .toList()
+                : rows;
     }
 
     /**

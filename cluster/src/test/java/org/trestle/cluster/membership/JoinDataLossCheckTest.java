@@ -62,7 +62,10 @@ final class JoinDataLossCheckTest {
             return CompletableFuture.completedFuture(TableDiffProtocol.encode(missing));
         });
         return comparison
-                .run(own, new ArrayList<>(List.of("users", ".keys", "cluster", "of-account.last-seen", "operators")))
+                .run(
+                        own,
+                        new ArrayList<>(
+                                List.of("users", ".keys", "cluster", "of-account.last-seen", "operators", "settings")))
                 .toCompletableFuture()
                 .join()
                 .toString();
@@ -89,6 +92,16 @@ final class JoinDataLossCheckTest {
                 .put("of-account.last-seen", "user000001@example.com", bytes("yesterday"))
                 .build());
         assertEquals("", losses(false));
+    }
+
+    @Test
+    void aNewNodeJoinsAnUpgradedClusterThatLacksItsInitialSettings() {
+        own.commit(Change.of()
+                .put("settings", "api.cisco_page_sizes", bytes("on"))
+                .put("settings", "motd", bytes("hello"))
+                .build());
+
+        assertTrue(losses(false).matches("1 .*\\(motd\\)"), losses(false));
     }
 
     /** This is the situation on the nodes of a cluster that is set up over SSH. */
