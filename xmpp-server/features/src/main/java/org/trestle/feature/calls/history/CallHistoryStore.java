@@ -3,6 +3,7 @@ package org.trestle.feature.calls.history;
 import java.io.DataInputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -96,9 +97,13 @@ public final class CallHistoryStore {
 
     /** Returns the time of the newest record that a retention would delete, in milliseconds since 1970. */
     long expiredThrough(int days) {
+        return expiredThrough(days, timers.now());
+    }
+
+    private static long expiredThrough(int days, Instant now) {
         return days == 0
                 ? Long.MAX_VALUE - 1
-                : Math.max(0, timers.now().minus(Duration.ofDays(days)).toEpochMilli());
+                : Math.max(0, now.minus(Duration.ofDays(days)).toEpochMilli());
     }
 
     /** Starts a query for the records from this time on, without those that have expired but are not deleted yet. */
@@ -155,7 +160,7 @@ public final class CallHistoryStore {
 
     /** Deletes the records that are older than the retention. */
     CompletionStage<?> deleteExpired() {
-        long through = expiredThrough(retentionDays());
+        long through = expiredThrough(retentionDays(), timers.confirmedNow());
         return delete(CALLS, through).thenCompose(done -> delete(PARTICIPANTS, through));
     }
 
