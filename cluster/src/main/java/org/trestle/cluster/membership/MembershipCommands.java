@@ -149,10 +149,26 @@ public final class MembershipCommands implements Membership {
 
     @Override
     public CompletionStage<Void> form(List<NodeAddress> nodes, Consumer<String> progress) {
-        if (MembershipMetadataTable.clustered(host.tables())) {
+        // A member that has started without a quorum has not applied its log, so only its list of members shows what it
+        // is.
+        ClusterStatus status = host.status();
+        boolean isCutOff = status.role() == NodeRole.NO_QUORUM && status.clustered();
+        if (!isCutOff && !MembershipMetadataTable.clustered(host.tables())) {
+            return bootstrapOrJoin(nodes, false, progress);
+        }
+        CompletionStage<Boolean> removed = isCutOff ? checkRemoved() : CompletableFuture.completedFuture(false);
+        return removed.thenCompose(rejoins -> {
+            if (rejoins) {
+                return bootstrapOrJoin(nodes, true, progress);
+            }
             progress.accept("this node is a member of a cluster already");
             return CompletableFuture.completedFuture(null);
-        }
+        });
+    }
+
+    /** @param wasRemoved whether the cluster has removed this node in its absence, in which case it must not create one */
+    private CompletionStage<Void> bootstrapOrJoin(
+            List<NodeAddress> nodes, boolean wasRemoved, Consumer<String> progress) {
         List<NodeAddress> others = new ArrayList<>(nodes);
         if (!others.removeIf(host.cluster()::equals)) {
             return MembershipStepRunner.refuse(
@@ -173,7 +189,7 @@ public final class MembershipCommands implements Membership {
                         "a cluster is created only when all of its nodes have confirmed that they are new: "
                                 + String.join("; ", found.unreachable()));
             }
-            return nodes.get(0).equals(host.cluster())
+            return nodes.get(0).equals(host.cluster()) && !wasRemoved
                     ? initialize(progress)
                     : MembershipStepRunner.refuse("all of these nodes are new; " + nodes.get(0)
                             + " must create the cluster. Try again when it has.");

@@ -32,6 +32,9 @@ public final class TrustBundleStore implements AutoCloseable {
     private final ListenerRegistration watching;
     private volatile @Nullable TrustBundle bundle;
 
+    /** The bundle that an operator has last tried to install. A removed node cannot commit it, but joins again with it. */
+    private volatile @Nullable TrustBundle offered;
+
     public TrustBundleStore(
             Tables tables,
             Supplier<@Nullable TlsCredential> serviceCredential,
@@ -58,7 +61,9 @@ public final class TrustBundleStore implements AutoCloseable {
 
     CompletionStage<Void> install(String pem) {
         try {
-            byte[] row = TrustBundle.parse(pem).encode();
+            TrustBundle parsed = TrustBundle.parse(pem);
+            offered = parsed;
+            byte[] row = parsed.encode();
             Change change = Change.of()
                     .put(MembershipMetadataTable.TABLE, MembershipMetadataTable.TRUST, row)
                     .build();
@@ -73,13 +78,13 @@ public final class TrustBundleStore implements AutoCloseable {
      * trust bundle.
      */
     JoinCredential joinCredential() throws MembershipException {
-        TrustBundle trusted = bundle;
+        TrustBundle trusted = offered == null || bundle != null ? bundle : offered;
         if (trusted == null) {
             throw new MembershipException("joining needs a token, or a trust bundle. Print a token on a member with "
                     + "\"xmpp cluster invite\" and add it to the command; or install the certificates of all nodes on both "
                     + "with \"xmpp cluster trust <bundle>\".");
         }
-        TlsCredential own = credential();
+        TlsCredential own = credentialIn(trusted);
         if (own == null) {
             throw new MembershipException(
                     "none of this node's certificates is in the trust bundle, so the member would not "
@@ -95,9 +100,10 @@ public final class TrustBundleStore implements AutoCloseable {
      */
     public @Nullable TlsCredential credential() {
         TrustBundle trusted = bundle;
-        if (trusted == null) {
-            return null;
-        }
+        return trusted == null ? null : credentialIn(trusted);
+    }
+
+    private @Nullable TlsCredential credentialIn(TrustBundle trusted) {
         for (TlsCredential own : new TlsCredential[] {serviceCredential.get(), nodeCredential.get()}) {
             if (own != null && trusted.contains(own.chain().get(0))) {
                 return own;

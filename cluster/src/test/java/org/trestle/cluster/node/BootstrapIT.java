@@ -2,6 +2,8 @@ package org.trestle.cluster.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
@@ -41,18 +43,45 @@ final class BootstrapIT {
     private ClusterNode open(String folder, int number) throws Exception {
         ClusterNode node = loopback.open(loopback.settings(data.resolve(folder), number));
         node.services(() -> new TlsCredential(shared.key(), List.of(shared.certificate())));
-        String pem = Base64.getMimeEncoder(64, new byte[] {'\n'})
-                .encodeToString(shared.certificate().getEncoded());
         if (!node.status().clustered()) {
-            LoopbackCluster.await(node.trust("-----BEGIN CERTIFICATE-----\n" + pem + "\n-----END CERTIFICATE-----\n"));
+            LoopbackCluster.await(node.trust(bundle()));
         }
         return node;
+    }
+
+    private String bundle() throws Exception {
+        String pem = Base64.getMimeEncoder(64, new byte[] {'\n'})
+                .encodeToString(shared.certificate().getEncoded());
+        return "-----BEGIN CERTIFICATE-----\n" + pem + "\n-----END CERTIFICATE-----\n";
     }
 
     private static String refusal(ClusterNode node, List<NodeAddress> nodes) {
         Exception refusal = LoopbackCluster.failure(node.form(nodes, words -> {}));
         assertFalse(node.status().clustered(), "the node waits instead of forming a cluster");
         return String.valueOf(refusal.getMessage());
+    }
+
+    @Test
+    void aNodeThatWasRemovedInItsAbsenceJoinsAgain() throws Exception {
+        ClusterNode one = open("n1", 1);
+        ClusterNode two = open("n2", 2);
+        ClusterNode three = open("n3", 3);
+        for (ClusterNode node : List.of(one, two, three)) {
+            LoopbackCluster.await(node.form(ALL, words -> {}));
+        }
+        loopback.agree(one, two, three);
+        NodeId former = three.self();
+        LoopbackCluster.await(three.close());
+        LoopbackCluster.await(one.remove(former, true, words -> {}));
+        LoopbackCluster.put(one, "users", "alice");
+
+        ClusterNode again = open("n3", 3);
+        assertNotNull(LoopbackCluster.failure(again.trust(bundle())), "it has no quorum");
+        LoopbackCluster.await(again.form(ALL, words -> {}));
+
+        loopback.agree(one, two, again);
+        assertNotEquals(former, again.self());
+        assertEquals("alice", LoopbackCluster.text(again, "users", "alice"));
     }
 
     @Test
