@@ -29,9 +29,10 @@ final class SilentServicesIT {
                 TestCluster cluster = TestCluster.onLoopback()) {
             NodeProcess node = cluster.node(1);
             node.configure("""
+    trestle.acme { enabled = true, terms-agreed = true, directory = "https://%s/directory", challenge = tls-alpn-01 }
     trestle.alarms.webhook.url = "https://%s/alarms"
     trestle.alarms.mail { server = "127.0.0.1", port = %d, from = "a@example.com", to = ["b@example.com"] }
-    """.formatted(silent.address(), silent.port()));
+    """.formatted(silent.address(), silent.address(), silent.port()));
             node.start();
             node.awaitConsole();
             node.command("xmpp", "domain", TestCluster.DOMAIN);
@@ -40,9 +41,13 @@ final class SilentServicesIT {
                         "secret", "xmpp", "user", "add", user + "@" + TestCluster.DOMAIN, "--password-file", "-");
             }
 
+            node.command("syslog", "server", "add", "127.0.0.1", Integer.toString(silent.port()));
+            node.tryCommand("syslog", "enable");
+
             Map<String, Future<String>> answers = new TreeMap<>();
             for (String command : List.of(
                     "xmpp alarms test",
+                    "pki acme renew",
                     "xmpp store postgres enable postgresql://%s/trestle trestle --password-file -",
                     "xmpp upload s3 enable https://%s/files key --secret-file -",
                     "backup schedule set https://%s/backups key --secret-file - --password-file -",
@@ -67,6 +72,7 @@ final class SilentServicesIT {
                 }
             }
             assertEquals(List.of(), unclear);
+            Advice.await(node, "syslogServerUnavailable");
             assertEquals(4, StoreIT.content(node).size());
         } finally {
             operators.shutdownNow();
