@@ -4,7 +4,13 @@ domain: ""
 # The reference of the image in your registry (see docs/how-to/install.md). Required.
 image: ""
 
-# The number of nodes: 3 or 5. If you raise it later, the new nodes join the existing cluster.
+# Always, IfNotPresent or Never. If empty, Kubernetes decides by the tag.
+imagePullPolicy: ""
+
+# The Secrets for a private registry, such as [{name: registry-login}].
+imagePullSecrets: []
+
+# The number of nodes: 3 or 5. If you change it later, nodes join or leave the cluster. Do not use "kubectl scale".
 nodes: 3
 
 # Whether each node takes its site from the label topology.kubernetes.io/zone of its host, and the pods are spread over the zones.
@@ -22,7 +28,9 @@ requireZoneSpread: false
 certificate: ""
 
 storage:
-  size: 2Gi
+  # The size of each node's volume. If empty, a new installation gets 32Gi, which holds the default upload quota of 20 GiB and the
+  # archives, and an existing one keeps its size.
+  size: ""
   # The storage class. If empty, the default class of the Kubernetes cluster is used.
   class: ""
 
@@ -30,12 +38,21 @@ storage:
 memory: 1Gi
 cpu: 500m
 
+# The requests and limits of the node's container. They take precedence over "memory" and "cpu".
+resources: {}
+
+# Further options for the node's Java runtime.
+javaOptions: ""
+
 # Whether pods use the host network, with at most one pod per host. Calls through the TURN relays require this, unless callers can
 # reach the pod addresses.
 hostNetwork: false
 
 # The type of the Service for clients and call bridges: ClusterIP, NodePort or LoadBalancer.
 service: ClusterIP
+
+# "ClientIP" sends all connections from one address to the same pod, which BOSH needs. "None" spreads them evenly.
+sessionAffinity: ClientIP
 
 # The host name at which clients reach that Service, such as "xmpp.example.com". The certificate must name it. If empty, a pod that
 # stops asks its clients to reconnect instead of redirecting them.
@@ -54,3 +71,56 @@ proxyProtocol: []
 
 # Additional configuration for every node, in the format of reference.conf. A change restarts the pods one at a time.
 configuration: ""
+
+bridge:
+  # Whether each pod also runs the packaged call bridge, which hosts spaces. The image has no Janus, so a call has up to six participants.
+  enabled: false
+  resources:
+    requests: {cpu: 50m, memory: 256Mi}
+    limits: {memory: 512Mi}
+
+serviceMonitor:
+  # Whether to create a ServiceMonitor for the Prometheus Operator. It needs "networks" or "basicAuthSecret".
+  enabled: false
+  # The networks from which Prometheus may read the metrics without a login, such as ["10.244.0.0/16"].
+  networks: []
+  # The name of a Secret with the keys "username" and "password" of an operator account.
+  basicAuthSecret: ""
+  interval: 30s
+  # The labels by which Prometheus selects the ServiceMonitor.
+  labels: {}
+  # If empty, Prometheus trusts the nodes' certificate for the domain.
+  tlsConfig: {}
+
+# The longest time for which a pod may drain, or hand over its data when the number of nodes is lowered.
+terminationGracePeriodSeconds: 900
+
+# On OpenShift, which assigns the IDs, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 5222
+  runAsGroup: 5222
+  fsGroup: 5222
+  # Otherwise every start makes the node's keys readable by the group.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# The security context of each container.
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+# These values go into the pods as they are. A "podAntiAffinity" replaces the chart's, which keeps the pods on different hosts.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+serviceAccountName: ""
+podAnnotations: {}
+podLabels: {}
+
+# Further environment variables and volumes for the node's container, such as the credentials of S3.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

@@ -11,6 +11,9 @@ trestle {
   {{- end }}
   turn.relay-address = ${ADDRESS}
   tls { key = tls.key, certificate = tls.crt }
+  {{- with (.Values.serviceMonitor).networks }}
+  web.monitors = {{ toJson . }}
+  {{- end }}
   {{- with .Values.proxyProtocol }}
   proxy-protocol { client = {{ toJson . }}, component = {{ toJson . }}, server = {{ toJson . }}, web = {{ toJson . }} }
   {{- end }}

@@ -1,3 +1,6 @@
+{{- if not (hasKey .Values "bridge") }}
+{{- fail "the values lack the defaults of this version of the chart; use --reset-then-reuse-values instead of --reuse-values" }}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -9,65 +12,52 @@ spec:
   # Pods start in parallel, because the first one bootstraps a cluster only after it has reached the others.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{- include "trestle.labels" . | nindent 6 }}
+    matchLabels: {{- include "trestle.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "trestle.labels" . | nindent 8 }}
+      labels: {{- merge (include "trestle.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         # A node reads its configuration only at startup, so a change must restart the pods, one at a time.
         checksum/configuration: {{ print (include "trestle.configuration" .) (.Files.Get "pod") .Values.sites | sha256sum | quote }}
+        kubectl.kubernetes.io/default-container: trestle
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
     spec:
-      # Allows time to drain sessions and calls to other nodes, and then to shut down.
-      terminationGracePeriodSeconds: 120
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      {{- range $name, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
+      {{- if $value }}
+      {{ $name }}: {{ toJson $value }}
+      {{- end }}
+      {{- end }}
       {{- if .Values.hostNetwork }}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       {{- end }}
-      affinity:
-        podAntiAffinity:
-          {{- if .Values.hostNetwork }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{- include "trestle.labels" . | nindent 18 }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{- include "trestle.labels" . | nindent 20 }}
-          {{- end }}
+      affinity: {{- include "trestle.affinity" . | nindent 8 }}
       {{- if .Values.zones }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" .Values.requireZoneSpread }}
           labelSelector:
-            matchLabels: {{- include "trestle.labels" . | nindent 14 }}
+            matchLabels: {{- include "trestle.selector" . | nindent 14 }}
       {{- end }}
       automountServiceAccountToken: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 5222
-        runAsGroup: 5222
-        fsGroup: 5222
-        # Otherwise every start makes the node's keys readable by the group.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      {{- with .Values.podSecurityContext }}
+      securityContext: {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: trestle
-          image: {{ required "image: where was the image uploaded to?" .Values.image | quote }}
-          command: [/bin/sh, /etc/trestle/pod]
+          {{- include "trestle.container" . | nindent 10 }}
+          command: [/bin/sh, /etc/trestle/pod, node]
           env:
-            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            {{- if .Values.zones }}
-            # The value is empty if Kubernetes has not copied the label from the host to the pod.
-            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
-            {{- end }}
+            {{- include "trestle.environment" . | nindent 12 }}
             # A restarted pod has a new address, and by default Java caches the old one for 30 s.
-            - {name: TRESTLE_JAVA_OPTS, value: "-XX:MaxRAMPercentage=50 -Dsun.net.inetaddr.ttl=2"}
+            - {name: TRESTLE_JAVA_OPTS, value: {{ print "-XX:MaxRAMPercentage=50 -Dsun.net.inetaddr.ttl=2 " .Values.javaOptions | trim | quote }}}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: client, containerPort: 5222}
             - {name: component, containerPort: 5223}
@@ -75,32 +65,55 @@ spec:
             - {name: cluster, containerPort: 5290}
             - {name: https, containerPort: 8443}
             - {name: turn, containerPort: 3478, protocol: UDP}
+          # A node with a large state needs minutes to start.
+          startupProbe:
+            httpGet: {path: /health/live, port: https, scheme: HTTPS}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 180
+            terminationGracePeriodSeconds: 90
           readinessProbe:
             httpGet: {path: /health/member, port: https, scheme: HTTPS}
             periodSeconds: 5
+            timeoutSeconds: 5
           livenessProbe:
             httpGet: {path: /health/live, port: https, scheme: HTTPS}
-            initialDelaySeconds: 60
             periodSeconds: 20
+            timeoutSeconds: 10
             failureThreshold: 6
-          {{- if gt (int .Values.nodes) 1 }}
-          # A single node is not drained, because no other node can take over.
+            terminationGracePeriodSeconds: 90
           lifecycle:
-            preStop: {exec: {command: [trestle, node, drain, --wait, 60s]}}
-          {{- end }}
-          resources:
-            requests: {cpu: {{ .Values.cpu }}, memory: {{ .Values.memory }}}
-            limits: {memory: {{ .Values.memory }}}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            preStop: {exec: {command: [/bin/sh, /etc/trestle/pod, stop]}}
+          resources: {{- include "trestle.resources" . | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/trestle}
             - {name: tmp, mountPath: /tmp}
             - {name: configuration, mountPath: /etc/trestle}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- if .Values.bridge.enabled }}
+        - name: bridge
+          {{- include "trestle.container" . | nindent 10 }}
+          command: [/bin/sh, /etc/trestle/pod, bridge]
+          env:
+            {{- include "trestle.environment" . | nindent 12 }}
+            - {name: TRESTLE_JAVA_OPTS, value: -Dsun.net.inetaddr.ttl=2}
+          resources: {{- toYaml .Values.bridge.resources | nindent 12 }}
+          volumeMounts:
+            # The bridge gets its configuration through the node's console socket.
+            - {name: data, mountPath: /var/lib/trestle, readOnly: true}
+            - {name: bridge-tmp, mountPath: /tmp}
+            - {name: configuration, mountPath: /etc/trestle}
+        {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- if .Values.bridge.enabled }}
+        - {name: bridge-tmp, emptyDir: {}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         - name: configuration
           projected:
             defaultMode: 0440
@@ -117,15 +130,16 @@ spec:
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage.size }}
+            storage: {{ include "trestle.storageSize" . }}
 ---
-# Kubernetes may evict only one pod at a time when it drains hosts.
+# Kubernetes may evict only one pod at a time when it drains hosts. The budget counts members rather than replicas, so it also holds
+# after "kubectl scale".
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "trestle.labels" . | nindent 4 }}
 spec:
-  maxUnavailable: 1
+  minAvailable: {{ sub (int .Values.nodes) 1 }}
   selector:
-    matchLabels: {{- include "trestle.labels" . | nindent 6 }}
+    matchLabels: {{- include "trestle.selector" . | nindent 6 }}

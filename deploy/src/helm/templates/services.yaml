@@ -4,12 +4,24 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}-nodes
   labels: {{- include "trestle.labels" . | nindent 4 }}
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "trestle.labels" . | nindent 4 }}
+  selector: {{- include "trestle.selector" . | nindent 4 }}
   ports:
     - {name: cluster, port: 5290}
+    - {name: https, port: 8443}
+---
+# Only the name of this Service matters. A pod that is stopping looks it up to learn whether it must leave the cluster.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-size-{{ .Values.nodes }}
+  labels: {{- include "trestle.labels" . | nindent 4 }}
+spec:
+  ports:
+    - {name: unused, port: 9}
 ---
 apiVersion: v1
 kind: Service
@@ -21,10 +33,11 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service }}
+  sessionAffinity: {{ .Values.sessionAffinity }}
   {{- if ne .Values.service "ClusterIP" }}
   externalTrafficPolicy: {{ .Values.externalTrafficPolicy | default "Local" }}
   {{- end }}
-  selector: {{- include "trestle.labels" . | nindent 4 }}
+  selector: {{- include "trestle.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 5222}
     - {name: component, port: 5223}

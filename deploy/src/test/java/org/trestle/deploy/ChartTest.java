@@ -105,6 +105,54 @@ final class ChartTest {
     }
 
     @Test
+    void appliesTheUsualValuesOfACompany() throws Exception {
+        String full = render(with(
+                "imagePullSecrets[0].name=registry-login",
+                "nodeSelector.pool=public-hosts",
+                "tolerations[0].key=media-only",
+                "podSecurityContext.runAsUser=1000680000",
+                "securityContext.privileged=false",
+                "resources.limits.memory=3Gi",
+                "priorityClassName=urgent",
+                "podLabels.team=voice",
+                "extraEnv[0].name=AWS_REGION",
+                "bridge.enabled=true"));
+        assertValid(full);
+        for (String applied : List.of(
+                "registry-login",
+                "public-hosts",
+                "media-only",
+                "runAsUser: 1000680000",
+                "privileged: false",
+                "memory: 3Gi",
+                "urgent",
+                "team: voice",
+                "AWS_REGION",
+                "pod, bridge]")) {
+            assertTrue(full.contains(applied), applied + " is missing from " + full);
+        }
+        assertFalse(full.contains("memory: 1Gi"), full);
+        assertValid(Files.readString(Path.of("src/helm/examples/connector-sidecar.yaml")));
+    }
+
+    @Test
+    void rejectsUnknownValues() {
+        String refusal = assertThrows(IOException.class, () -> render(with("storage.klass=fast")))
+                .getMessage();
+        assertTrue(refusal.matches("(?is).*additional propert.*klass.*"), refusal);
+    }
+
+    @Test
+    void aServiceMonitorNeedsAccessToTheMetrics() throws Exception {
+        String refusal = assertThrows(IOException.class, () -> render(with("serviceMonitor.enabled=true")))
+                .getMessage();
+        assertTrue(refusal.contains("set networks or basicAuthSecret"), refusal);
+
+        String full = render(with("serviceMonitor.enabled=true", "serviceMonitor.networks[0]=10.244.0.0/16"));
+        assertTrue(full.contains("kind: ServiceMonitor") && full.contains("web.monitors = [\"10.244.0.0/16\"]"), full);
+    }
+
+    @Test
     void changedConfigurationRestartsThePodsButMoreNodesDoNot() throws Exception {
         String before = checksum(render(LEAST));
         assertEquals(before, checksum(render(with("nodes=5"))));
