@@ -86,8 +86,8 @@
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
     <!-- The JUnit tag expression of the tests that run, and the tiers that it omits. The profiles of the other tiers replace both. -->
-    <test.tags>!(slow | system | browser | release)</test.tags>
-    <test.omittedTiers>slow system browser release extended</test.omittedTiers>
+    <test.tags>!(slow | system | browser | release | kubernetes)</test.tags>
+    <test.omittedTiers>slow system browser release extended kubernetes</test.omittedTiers>
     <it.excludedGroups>extended</it.excludedGroups>
     <!-- With more test JVMs than cores, tests miss their deadlines because of each other. -->
     <test.forks>1C</test.forks>
@@ -808,8 +808,8 @@
     <profile>
       <id>release</id>
       <properties>
-        <test.tags>release | !(slow | system | browser)</test.tags>
-        <test.omittedTiers>slow system browser extended</test.omittedTiers>
+        <test.tags>release | !(slow | system | browser | kubernetes)</test.tags>
+        <test.omittedTiers>slow system browser extended kubernetes</test.omittedTiers>
       </properties>
     </profile>
     <!-- The tests that need only a JDK, but take too long for the default tier. -->
@@ -817,7 +817,7 @@
       <id>slow</id>
       <properties>
         <test.tags>slow &amp; !system</test.tags>
-        <test.omittedTiers>default system browser release extended</test.omittedTiers>
+        <test.omittedTiers>default system browser release extended kubernetes</test.omittedTiers>
       </properties>
     </profile>
     <!-- The tests that need root or other programs. ".ci/run system" installs what they need. -->
@@ -825,7 +825,7 @@
       <id>system</id>
       <properties>
         <test.tags>system &amp; !(browser | release)</test.tags>
-        <test.omittedTiers>default slow browser release extended</test.omittedTiers>
+        <test.omittedTiers>default slow browser release extended kubernetes</test.omittedTiers>
         <helm.skip>${skipTests}</helm.skip>
         <keycloak.skip>${skipTests}</keycloak.skip>
       </properties>
@@ -835,7 +835,7 @@
       <id>browser</id>
       <properties>
         <test.tags>browser</test.tags>
-        <test.omittedTiers>default slow system release extended</test.omittedTiers>
+        <test.omittedTiers>default slow system release extended kubernetes</test.omittedTiers>
       </properties>
     </profile>
     <!-- Long campaigns and further variants of faults. ".ci/run extended" combines this profile with "release". -->
@@ -843,8 +843,16 @@
       <id>extended</id>
       <properties>
         <test.tags>extended</test.tags>
-        <test.omittedTiers>default slow system browser release</test.omittedTiers>
+        <test.omittedTiers>default slow system browser release kubernetes</test.omittedTiers>
         <it.excludedGroups>none</it.excludedGroups>
+      </properties>
+    </profile>
+    <!-- The chart and the image on a real Kubernetes. ".ci/run kubernetes" combines this profile with "release". -->
+    <profile>
+      <id>kubernetes</id>
+      <properties>
+        <test.tags>kubernetes</test.tags>
+        <test.omittedTiers>default slow system browser release extended</test.omittedTiers>
       </properties>
     </profile>
     <!-- The tests of the other tiers that ".ci/run" runs for every change. -->
@@ -852,7 +860,7 @@
       <id>selection</id>
       <properties>
         <test.tags>selection</test.tags>
-        <test.omittedTiers>default slow system browser release extended</test.omittedTiers>
+        <test.omittedTiers>default slow system browser release extended kubernetes</test.omittedTiers>
       </properties>
     </profile>
     <!-- A test that -Dtest names runs whatever its tier is, unless it is extended. -->
