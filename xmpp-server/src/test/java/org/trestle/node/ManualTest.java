@@ -57,7 +57,7 @@ final class ManualTest {
                 .redirectErrorStream(true)
                 .start();
         assertEquals(
-                "cluster\nstatus\n--drop-data\nadmin api audit\nmy.crt\n\n",
+                "clock cluster\nstatus\n--drop-data\nadmin api audit\nmy.crt\n\n",
                 new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
     }
 }
