@@ -66,6 +66,7 @@ final class JanusParticipant {
     private boolean wasSharing;
     private @Nullable Future<?> screenEnd;
     private boolean mutedInJanus;
+    private boolean awaitsPredecessor;
     private boolean closed;
 
     JanusParticipant(JanusRoom room, CallParticipant participant, int generation) {
@@ -275,7 +276,25 @@ final class JanusParticipant {
     }
 
     boolean isPublishing() {
-        return sending != null && sending.isConnected();
+        return sending != null && sending.isConnected() && !awaitsPredecessor;
+    }
+
+    /**
+     * Closes the previous generation, and offers this feed to the others once Janus has ended that one. A detach takes effect only
+     * after its answer, so Janus could reuse the old sections without the inactive offer that {@link FeedSubscription} needs.
+     */
+    void succeed(JanusParticipant predecessor) {
+        MediaConnection old = predecessor.sending;
+        CompletionStage<?> unpublished = old == null || !old.isConnected()
+                ? CompletableFuture.completedFuture(null)
+                : old.message(Map.of("request", "unpublish"));
+        awaitsPredecessor = true;
+        // A failure means that Janus has ended the old feed by itself.
+        unpublished.whenComplete((done, failure) -> {
+            predecessor.close();
+            awaitsPredecessor = false;
+            room.publishersChanged();
+        });
     }
 
     /** Returns whether the others should receive the participant's screen. Its presence alone does not prove that it has one. */

@@ -197,8 +197,7 @@ final class JanusRoom implements CallMedia {
     void switchTo(JanusParticipant replacement) {
         String session = replacement.participant.session();
         if (replacements.remove(session, replacement)) {
-            close(participants.put(session, replacement));
-            publishersChanged();
+            replacement.succeed(Objects.requireNonNull(participants.put(session, replacement)));
         }
     }
 

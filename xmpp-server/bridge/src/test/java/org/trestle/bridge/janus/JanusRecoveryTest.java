@@ -106,8 +106,13 @@ final class JanusRecoveryTest {
         assertEquals(1, call.received("ann", "offer").size());
         assertEquals(0, call.janus.ofType("detach").size());
 
+        call.janus.hung = true;
         assertEquals("result", replacement("ben", "switch", 1));
         assertEquals("result", replacement("ben", "switch", 1), "a failover can duplicate the request");
+        call.janus.hung = false;
+        int before = call.janus.requests.size();
+        call.janus.answerAll();
+        assertEquals("unpublish", call.janus.requests.get(before).object("body").text("request"));
         assertEquals(2, call.janus.ofType("detach").size());
         call.answer("ann");
         assertEquals(
