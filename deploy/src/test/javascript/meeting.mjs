@@ -227,6 +227,7 @@ async function admitAndMuteAll() {
   await ann.press("Admit all");
   await ben.press("Microphone");
   await Promise.all([ann.sees(ben.name), ann.sees(cyd.name), ann.hears()]);
+  await ann.reads("", '[aria-label="Mute Ben Okafor"]');
   await ann.press("Mute all");
   for (const person of [ben, cyd]) await person.reads("", ".controls .audio[aria-pressed=false]");
   await Promise.all([ann.hearsNothing(), ben.hears()]);
