@@ -97,7 +97,8 @@ final class MachineRecoveryIT {
             awaitOutput(node, "node1, node2 have \\d+ log entries", "xmpp", "cluster", "status");
             awaitOutput(node, "node3 has \\d+ log entries", "xmpp", "cluster", "status");
         }
-        assertTrue(cluster.status(cluster.node(1)).contains("2 of 3 up"));
+        String status = cluster.status(cluster.node(1));
+        assertTrue(status.contains("2 of 3 up"), status);
         assertFalse(intact.listens());
         awaitOutput(intact, "joe@", "xmpp", "user", "list");
         awaitOutput(intact, "store is intact \\([1-9]\\d* records\\).*two histories", "xmpp", "store", "verify");

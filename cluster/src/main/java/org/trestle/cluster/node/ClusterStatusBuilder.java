@@ -138,7 +138,8 @@ final class ClusterStatusBuilder {
     private static Peer peer(LocalClusterMember localMember, NodeId id, boolean voting) {
         AdmissionProtocol.@Nullable Member member = localMember.addressBook().find(id);
         Liveness liveness = localMember.liveness();
-        boolean up = liveness.up(id);
+        // A member with another history cannot be part of a quorum, however recently it was heard from.
+        boolean up = liveness.up(id) && !localMember.log().divergences().containsKey(id);
         Duration sinceContact = liveness.sinceHeard(id);
         if (member == null) {
             NodeAddress unknownAddress = new NodeAddress("unknown", 1);
