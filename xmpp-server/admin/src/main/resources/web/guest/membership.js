@@ -182,7 +182,7 @@ export class Membership {
    */
   #failed(failure, retry) {
     const condition = failure instanceof XmppError ? failure.condition : '';
-    // A participant who has a seat waits for room, and a newcomer is told that there is none.
+    // After resource-constraint, an admitted participant retries, and a newcomer gets the error.
     if (PERMANENT_ERRORS.includes(condition) || (condition === 'resource-constraint' && !this.receipt)) this.end(new JoinError(REFUSALS[condition]));
     // Media between participants may still flow, so the page keeps trying for as long as it does.
     else if (performance.now() > this.#deadline && !this.#actions.hasMedia()) this.end(new JoinError(this.stays ? 'service' : 'bridge'));
