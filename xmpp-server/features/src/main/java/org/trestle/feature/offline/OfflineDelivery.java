@@ -137,6 +137,12 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     /** The sessions whose delivery waits for archived messages that are queued for them. */
     private final Set<String> behindLog = ConcurrentHashMap.newKeySet();
 
+    /**
+     * For each account with offline messages, the last session that was {@linkplain #isAlone alone}. It may have been sent
+     * the messages before its claim was committed, so a session that becomes available later claims them for that one.
+     */
+    private final Map<String, String> lastAlone = new ConcurrentHashMap<>();
+
     private final AtomicLong pings = new AtomicLong();
     private final Counter delivered;
 
@@ -154,6 +160,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     /** Starts a delivery if one of this node's sessions can receive the account's messages. Thread-safe. */
     void check(String account) {
         if (store.isEmpty(account)) {
+            lastAlone.remove(account);
             return;
         }
         for (Binding binding : directory.bindings(account)) {
@@ -176,6 +183,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     @Override
     public void updated(Binding before, Binding after) {
+        recordIfAlone(after.account());
         if (SessionAvailabilityCodec.priority(before) >= 0 && SessionAvailabilityCodec.priority(after) < 0) {
             check(after.account());
         }
@@ -183,12 +191,23 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        recordIfAlone(binding.account());
         behindLog.remove(binding.session());
         SessionDelivery last = deliveries.remove(binding.session());
         if (last != null && !last.sent.isEmpty() && last.session.stream().endedByPeer()) {
             store.remove(last.sent).whenComplete((outcome, failed) -> check(binding.account()));
         } else {
             check(binding.account());
+        }
+    }
+
+    /** Runs on the thread that applies the log, so that all nodes record the same session. */
+    private void recordIfAlone(String account) {
+        List<Binding> receivers = store.isEmpty(account) ? List.of() : receivers(account);
+        if (receivers.isEmpty()) {
+            lastAlone.remove(account);
+        } else if (receivers.size() == 1) {
+            lastAlone.put(account, receivers.get(0).session());
         }
     }
 
@@ -260,10 +279,13 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      * messages are sent at once, before the commit that reserves them for this session has finished.
      */
     private boolean isAlone(String account) {
+        return receivers(account).size() == 1;
+    }
+
+    private List<Binding> receivers(String account) {
         return directory.bindings(account).stream()
-                        .filter(each -> SessionAvailabilityCodec.priority(each) >= 0)
-                        .count()
-                == 1;
+                .filter(each -> SessionAvailabilityCodec.priority(each) >= 0)
+                .toList();
     }
 
     private void claim(ClientSession session, String account, SessionDelivery now, long maxVersion) {
@@ -280,7 +302,8 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
             }
             now.busy = true;
             now.claiming = true;
-            byte[] id = session.id().getBytes(StandardCharsets.UTF_8);
+            String earlier = lastAlone.getOrDefault(account, "");
+            byte[] id = (canReceive(account, earlier) ? earlier : session.id()).getBytes(StandardCharsets.UTF_8);
             long expected = row == null ? Change.ABSENT : row.version();
             Change claim = Change.of().put(CLAIMS, account, id, expected).build();
             tables.commit(claim)
@@ -345,10 +368,12 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         timers.after(
                 when,
                 () -> session.onLoop(() -> {
-                    if (check == now.checks
-                            && !now.busy
-                            && !session.isClosed()
-                            && deliveries.get(session.id()) == now) {
+                    if (check != now.checks || session.isClosed() || deliveries.get(session.id()) != now) {
+                        return;
+                    }
+                    if (now.claiming) {
+                        later(session, account, now, when);
+                    } else if (!now.busy) {
                         proceed(session, account, now);
                     }
                 }));
