@@ -37,6 +37,7 @@ final class ArchitectureTest {
             "route.bus",
             "replication",
             "route.delivery",
+            "route.presence",
             "route.component",
             "route",
             "component",

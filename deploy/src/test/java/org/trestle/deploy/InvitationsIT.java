@@ -146,12 +146,12 @@ final class InvitationsIT {
 
     @Test
     void openLinksCountTowardTheSizeOfTheirGroup() {
-        for (int i = 0; i < Group.MAX_ROSTER_MEMBERS; i++) {
+        for (int i = 0; i < Group.MAX_MEMBERS; i++) {
             node.command("xmpp", "invite", "add", "pupil" + i, "--groups", "School");
         }
         String refusal = node.tryCommand("xmpp", "invite", "add", "late", "--groups", "School")
                 .text();
-        assertTrue(refusal.contains("has 0 members and 500 open invitations"), refusal);
+        assertTrue(refusal.contains("has 0 members and 5000 open invitations"), refusal);
         node.command("xmpp", "invite", "add", "pupil0", "--groups", "School"); // Replaces the earlier link.
         node.command("xmpp", "invite", "revoke", "pupil1");
         node.command("xmpp", "invite", "add", "late", "--groups", "School");

@@ -218,6 +218,7 @@ final class RoutingAndSessionWiring {
                         dependencies.registry()),
                 names::isComponent,
                 features,
+                features.rules(),
                 hooks);
         SessionReplicator replicator = new SessionReplicator(
                 cluster,
@@ -253,7 +254,12 @@ final class RoutingAndSessionWiring {
                 features.wakeup(),
                 replicator::newWriter);
         SessionContext sessionContext = new SessionContext(
-                context, router.failover(), features.rules(), features::nonza, streamManagers::create);
+                context,
+                router.failover(),
+                router.broadcasts(),
+                features.rules(),
+                features::nonza,
+                streamManagers::create);
         sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
         failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, () -> fencedError(cluster));
         clientHost = new SessionBindingBackend(
@@ -374,7 +380,7 @@ final class RoutingAndSessionWiring {
 
     private void tick() {
         if (open) {
-            endpoints.tick();
+            endpoints.tick(timers::nanos, memory.isUnderPressure());
             memory.tick();
             unbinds.tick();
             router.tick();

@@ -1,5 +1,7 @@
 package org.trestle.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.io.IOException;
@@ -13,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.feature.groups.GroupCommands;
@@ -66,6 +69,58 @@ final class GroupsTest extends LdapFixture {
         String left = roster(alice);
         assertContains(left, "subscription='none'><group>Lunch</group></item>");
         assertFalse(left.contains("bob@"), left);
+    }
+
+    @Test
+    void theCopiesOfAnEarlierReleaseAreRemovedWithoutAChangeForTheUser() throws Exception {
+        Tables tables = cluster.node(0).tables;
+        cluster.node(0).maxLevel = Cluster.LEVEL_VERIFIED_DATA;
+        Wire alice = session("alice");
+        addContact(alice, "carol@trestle.test", "Lunch");
+        group("add Team");
+        group("member add Team alice@trestle.test bob@trestle.test carol@trestle.test");
+        assertEquals(3, tables.size("of-account.shared-contacts"));
+        String copied = roster(alice);
+        assertContains(copied, "jid='bob@trestle.test' subscription='both'><group>Team<");
+
+        cluster.node(0).maxLevel = Integer.MAX_VALUE;
+
+        group("set Team --description upgraded");
+        assertEquals(0, tables.size("of-account.shared-contacts"));
+        assertFalse(new String(
+                        tables.get("of-account.rosters", "alice@trestle.test").value(), UTF_8)
+                .contains("bob@"));
+        assertEquals(copied, roster(alice));
+    }
+
+    @Test
+    void aSharedContactKeepsOnlyWhatTheUserHasAdded() throws Exception {
+        group("add Team");
+        group("member add Team alice@trestle.test bob@trestle.test carol@trestle.test");
+        Wire alice = session("alice");
+        roster(alice);
+        addContact(alice, "bob@trestle.test", "Team");
+        addContact(alice, "carol@trestle.test", "Lunch");
+        alice.send(
+                        "<iq type='set' id='del'><query xmlns='jabber:iq:roster'><item jid='bob@trestle.test' subscription='remove'/></query></iq>")
+                .until("jid='bob@trestle.test' subscription='both'");
+        group("del Team");
+        String left = roster(alice);
+        assertContains(left, "jid='carol@trestle.test' subscription='none'><group>Lunch</group></item>");
+        assertFalse(left.contains("bob@"), left);
+    }
+
+    @Test
+    void aGroupOfAllAccountsGainsNewOnes() throws Exception {
+        assertContains(run("add Everyone --all-accounts elsewhere.test"), "FAILURE", "not a domain of this server");
+        group("add Everyone --all-accounts trestle.test");
+        Wire alice = session("alice");
+        assertContains(roster(alice), "bob@", "carol@");
+        await(accounts().add("dave@trestle.test", "secret", false));
+        alice.until("jid='dave@trestle.test' subscription='both'><group>Everyone<");
+        assertContains(run("member del Everyone bob@trestle.test"), "FAILURE", "--all-accounts none");
+        group("set Everyone --all-accounts none");
+        assertContains(group("member del Everyone bob@trestle.test"), "has 3 members");
     }
 
     @Test

@@ -55,6 +55,11 @@ final class Peer extends PeerInbox {
     private volatile ConferenceUrlParameters query = ConferenceUrlParameters.NONE;
     final BlockingQueue<Boolean> requests = new LinkedBlockingQueue<>();
     private volatile @Nullable StreamListener listener;
+    private volatile Runnable onInput = () -> {};
+
+    /** How often the server has checked whether this peer has sent anything. */
+    final AtomicInteger checks = new AtomicInteger();
+
     private final AtomicBoolean hasSent = new AtomicBoolean();
     final BlockingQueue<Boolean> spaces = new LinkedBlockingQueue<>();
     volatile @Nullable Instant validUntil;
@@ -152,14 +157,19 @@ final class Peer extends PeerInbox {
         return CompletableFuture.supplyAsync(task, loop).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
+    private void markSent() {
+        hasSent.set(true);
+        loop.execute(() -> onInput.run());
+    }
+
     /** Sends a whitespace keepalive. */
     Peer space() {
-        hasSent.set(true);
+        markSent();
         return this;
     }
 
     Peer send(Stanza stanza) {
-        hasSent.set(true);
+        markSent();
         loop.execute(() -> {
             StreamListener server = listener;
             if (!abandoned) {
@@ -498,7 +508,14 @@ final class Peer extends PeerInbox {
 
         @Override
         public boolean receivedSinceLastCheck() {
+            checks.incrementAndGet();
             return hasSent.getAndSet(false);
+        }
+
+        @Override
+        public boolean watchInput(Runnable inputListener) {
+            onInput = inputListener;
+            return true;
         }
 
         @Override

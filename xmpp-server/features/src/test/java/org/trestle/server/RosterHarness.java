@@ -24,7 +24,7 @@ abstract class RosterHarness {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(2);
+        cluster = new TestCluster(2).withReplication();
     }
 
     @AfterEach

@@ -131,6 +131,10 @@ public final class CongestionTracker {
         }
     }
 
+    boolean isIdle() {
+        return !slow && pausedSources.isEmpty();
+    }
+
     /** Resumes the paused senders if the congestion has cleared. */
     void resumeIfCleared() {
         if (!slow && !pausedSources.isEmpty() && inFlightBytes.get() < PAUSE_THRESHOLD_BYTES / 2) {

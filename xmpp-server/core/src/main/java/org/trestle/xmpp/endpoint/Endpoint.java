@@ -82,6 +82,12 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
 
     private volatile State state = State.OPEN;
 
+    /** Whether the stream reports its input, without which the endpoint cannot be parked. */
+    private boolean reportsInput;
+
+    /** Resumes the periodic checks; null unless the endpoint is parked. */
+    private @Nullable Runnable unpark;
+
     /** Computed at the first use, so that an idle session does not hold it. A race only computes it twice. */
     private @Nullable Principal principal;
 
@@ -285,7 +291,11 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         if (congestion.isSlow() && isKeepingUp()) {
             congestion.clear();
         }
+        onPeerProgress();
     }
+
+    /** Called when the peer has read or acknowledged output. */
+    protected void onPeerProgress() {}
 
     // The methods below account for the endpoint's memory.
 
@@ -315,6 +325,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
      */
     final void watchStream() {
         stream.watchBuffers(memory.newStream());
+        reportsInput = stream.watchInput(this::wake);
+        wake();
     }
 
     // The methods below support subclasses in handling stanzas from the peer.
@@ -357,6 +369,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     public final void pauseReading(Object holder) {
         onLoop(() -> {
             if (!isClosed()) {
+                wake();
                 backpressure.requestPause(holder);
             }
         });
@@ -402,7 +415,39 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
 
     // The methods below run the periodic checks of the peer.
 
-    /** Disconnects a peer that is not reading or not responding. Called about once a second. */
+    /** Returns how long {@link #tick} has nothing to do unless the endpoint is {@linkplain #wake woken}. */
+    final long nanosUntilNextCheck(long now) {
+        boolean isIdle = reportsInput
+                && isOpen()
+                && isConnected()
+                && order().isIdle()
+                && memory.isIdle()
+                && admission.isIdle()
+                && congestion.isIdle()
+                && !backpressure.isPaused()
+                && !pending.isFull();
+        return isIdle ? Math.min(keepAlive.nanosUntilDue(now), nanosUntilOwnCheck()) : 0;
+    }
+
+    /** Like {@link #nanosUntilNextCheck}, for {@link #onTick}. */
+    protected long nanosUntilOwnCheck() {
+        return 0;
+    }
+
+    final void park(Runnable onWake) {
+        unpark = onWake;
+    }
+
+    /** Resumes the periodic checks, because they may have work. Runs on the endpoint's event loop. */
+    public final void wake() {
+        Runnable resume = unpark;
+        if (resume != null) {
+            unpark = null;
+            resume.run();
+        }
+    }
+
+    /** Disconnects a peer that is not reading or not responding. Called about once a second, unless the endpoint is idle. */
     public final void tick() {
         order().tick();
         if (!isOpen()) {
@@ -443,6 +488,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     final void wrote(Stanza stanza) {
+        wake();
         keepAlive.wrote(stanza.payload().length);
     }
 

@@ -168,6 +168,10 @@ public final class EndpointMemoryAccounting {
         ticksBehind = behind ? Math.min(STALLED_TICKS, ticksBehind + 1) : 0;
     }
 
+    boolean isIdle() {
+        return backlogStanzas() == 0 && ticksBehind == 0;
+    }
+
     /** Records that the backlog will not shrink before the next check, because the peer is not asked to acknowledge it. */
     public void ackRequestPostponed() {
         ackRequestPostponed = true;

@@ -11,6 +11,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ public final class Endpoints {
     // The endpoints of each event loop. Only that loop accesses its set, so visiting all endpoints takes one task per
     // loop.
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
+    private final Map<EventLoop, EndpointChecks> checks = new ConcurrentHashMap<>();
     private final Set<Endpoint> components = ConcurrentHashMap.newKeySet();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong modificationCount = new AtomicLong();
@@ -42,6 +44,8 @@ public final class Endpoints {
         invalidateLookups();
         endpoint.onLoop(() -> {
             byLoop.computeIfAbsent(endpoint.loop(), loop -> new HashSet<>()).add(endpoint);
+            checks.computeIfAbsent(endpoint.loop(), loop -> new EndpointChecks())
+                    .add(endpoint);
             endpoint.watchStream();
         });
     }
@@ -98,6 +102,10 @@ public final class Endpoints {
         if (onLoop != null) {
             onLoop.remove(endpoint);
         }
+        EndpointChecks ofLoop = checks.get(endpoint.loop());
+        if (ofLoop != null) {
+            ofLoop.remove(endpoint);
+        }
         removed.accept(endpoint);
     }
 
@@ -137,8 +145,19 @@ public final class Endpoints {
         return byId.size();
     }
 
-    /** Runs the periodic checks of every endpoint on its event loop. */
-    public void tick() {
-        forEachLoop((loop, endpoints) -> endpoints.forEach(Endpoint::tick));
+    /**
+     * Runs the periodic checks that are due, on the event loops of their endpoints.
+     *
+     * @param includesIdle whether to check the idle endpoints too, so that they give up memory
+     */
+    public void tick(LongSupplier nanos, boolean includesIdle) {
+        checks.forEach((loop, ofLoop) -> {
+            try {
+                loop.execute(() -> ofLoop.run(nanos.getAsLong(), includesIdle));
+            } catch (RejectedExecutionException stopped) {
+                checks.remove(loop);
+                byLoop.remove(loop);
+            }
+        });
     }
 }

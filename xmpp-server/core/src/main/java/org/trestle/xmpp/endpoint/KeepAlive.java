@@ -60,6 +60,12 @@ final class KeepAlive {
         pingSent = false;
     }
 
+    /** Returns how long {@link #check} has nothing to do, unless data is received. */
+    long nanosUntilDue(long now) {
+        long idle = limits.idleTimeout().toNanos();
+        return pingSent ? 0 : idleSinceNanos + (whitespaceSent ? idle : idle / 2) - now;
+    }
+
     /** Sends the keepalive or the ping that is due, or disconnects a peer that has not answered the ping. */
     void check(Endpoint endpoint, long now) {
         long silent = now - idleSinceNanos;

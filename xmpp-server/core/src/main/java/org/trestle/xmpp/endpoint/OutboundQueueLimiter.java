@@ -82,7 +82,7 @@ public final class OutboundQueueLimiter {
 
     /** Returns whether the node is short of memory for sessions, so that optional queues and caches should shrink. */
     public boolean isUnderPressure() {
-        return !nodeMemory.heap().admits(0, Priority.ANONYMOUS);
+        return nodeMemory.isUnderPressure();
     }
 
     /** Returns whether the node has enough memory to queue a stanza that is not {@linkplain #isRefusable refusable}. */
@@ -231,6 +231,10 @@ public final class OutboundQueueLimiter {
                 shares = null;
             }
         }
+    }
+
+    boolean isIdle() {
+        return shares == null;
     }
 
     /** Returns how full the endpoint's outbound queue is, in bytes, for comparison with its limit. */

@@ -127,6 +127,16 @@ public final class SessionMemoryBudgets {
         return replicas;
     }
 
+    /** Returns whether the node is short of memory for sessions, so that optional queues and caches should shrink. */
+    public boolean isUnderPressure() {
+        return !heap().admits(0, Priority.ANONYMOUS);
+    }
+
+    /** Returns whether the queues and the state of sessions use less than a quarter of their budget. */
+    public boolean isMostlyFree() {
+        return heap().used() < heap().limit() / 4;
+    }
+
     ResourceBudget heap() {
         return heap;
     }

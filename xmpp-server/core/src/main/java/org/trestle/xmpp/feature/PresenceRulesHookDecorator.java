@@ -28,8 +28,18 @@ record PresenceRulesHookDecorator(
         implements PresenceRules {
 
     @Override
-    public void broadcast(ClientSession session, Presence presence, boolean initial) {
-        rules.broadcast(session, presence, initial);
+    public List<BareJid> localSubscribers(BareJid account) {
+        return rules.localSubscribers(account);
+    }
+
+    @Override
+    public List<BareJid> localPublishers(BareJid account) {
+        return rules.localPublishers(account);
+    }
+
+    @Override
+    public void broadcast(ClientSession session, Presence presence, boolean initial, boolean toAccounts) {
+        rules.broadcast(session, presence, initial, toAccounts);
         if (presence.type() == Presence.Type.AVAILABLE) {
             listeners.forEach(listener -> listener.accept(session));
         }

@@ -137,6 +137,7 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (mode == Mode.ACTIVE) {
             stop();
             mode = Mode.PAUSED;
+            session.wake();
         }
     }
 
@@ -159,6 +160,11 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (duplicateFilter != null && session.admission().isUnderPressure()) {
             duplicateFilter.trim(SENDERS_UNDER_PRESSURE);
         }
+    }
+
+    @Override
+    public boolean isIdle() {
+        return mode != Mode.PAUSED;
     }
 
     @Override

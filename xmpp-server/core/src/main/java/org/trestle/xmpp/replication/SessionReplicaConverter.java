@@ -110,6 +110,9 @@ final class SessionReplicaConverter {
 
         context.failover().restorePresenceSenders(session, replica.presenceSenders());
         context.rules().migrated(session);
+        if (session.presence() != null) {
+            context.broadcasts().watchAfterMove(session);
+        }
         if (session.isClosed()) {
             stream.releaseQueue(); // The session has ended while its state was in transit.
         }

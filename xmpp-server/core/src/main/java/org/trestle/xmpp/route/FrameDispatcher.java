@@ -25,6 +25,7 @@ import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RemoteBackpressure;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
+import org.trestle.xmpp.route.presence.PresenceBroadcaster;
 
 /**
  * Dispatches every frame that arrives on the node bus by its {@link FrameType}. It runs on the event loop that has read the
@@ -37,6 +38,7 @@ final class FrameDispatcher {
     private final StanzaDispatcher delivery;
     private final ComponentRouter components;
     private final PresenceTracker presenceTracker;
+    private final PresenceBroadcaster broadcaster;
     private final RemoteBackpressure backpressure;
     private final BiConsumer<NodeId, ByteBuf> replication;
     private final RouteMeters meters;
@@ -48,6 +50,7 @@ final class FrameDispatcher {
             StanzaDispatcher delivery,
             ComponentRouter components,
             PresenceTracker presenceTracker,
+            PresenceBroadcaster broadcaster,
             RemoteBackpressure backpressure,
             BiConsumer<NodeId, ByteBuf> replication,
             RouteMeters meters) {
@@ -57,6 +60,7 @@ final class FrameDispatcher {
         this.delivery = delivery;
         this.components = components;
         this.presenceTracker = presenceTracker;
+        this.broadcaster = broadcaster;
         this.backpressure = backpressure;
         this.replication = replication;
         this.meters = meters;
@@ -107,6 +111,10 @@ final class FrameDispatcher {
             backpressure.flow(node, flow);
         } else if (frame instanceof Frame.PresenceSeen seen) {
             presenceTracker.seen(seen);
+        } else if (frame instanceof Frame.Broadcast broadcast) {
+            broadcaster.receive(node, broadcast);
+        } else if (frame instanceof Frame.BroadcastRequest request) {
+            broadcaster.repeat(node, request.session());
         }
     }
 

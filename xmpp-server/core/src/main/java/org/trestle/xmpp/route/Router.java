@@ -51,8 +51,11 @@ import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.route.delivery.UndeliveredStanzaPolicy;
+import org.trestle.xmpp.route.presence.PresenceBroadcaster;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.PresenceBroadcasts;
+import org.trestle.xmpp.session.PresenceRules;
 
 /**
  * Routes stanzas (RFC 6120 10, RFC 6121 8) by their address and this node's view of the directory. It runs on any event
@@ -69,6 +72,7 @@ public final class Router implements StanzaRouter {
     private final NodeBus bus;
     private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
+    private final PresenceBroadcaster broadcaster;
     private final StanzaDispatcher delivery;
     private final BareJidRouting bareJidRouting;
     private final ComponentRouter components;
@@ -91,12 +95,14 @@ public final class Router implements StanzaRouter {
      * @param isComponent whether a component may connect as a domain; stanzas for such a domain are not treated as
      *     remote even while the component is disconnected
      * @param services handles the stanzas that the server answers itself
+     * @param subscriptions knows the presence subscriptions of the accounts
      * @param hooks the routing hooks of the features
      */
     public Router(
             RouterDependencies dependencies,
             Predicate<String> isComponent,
             LocalStanzaHandler services,
+            PresenceRules subscriptions,
             RouteHooks hooks) {
         this.dependencies = dependencies;
         directory = dependencies.cluster().directory();
@@ -113,6 +119,15 @@ public final class Router implements StanzaRouter {
                 meters);
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
         presenceTracker = new PresenceTracker(dependencies, link, meters, domain -> !isLocalDomain(domain));
+        broadcaster = new PresenceBroadcaster(
+                dependencies,
+                link,
+                subscriptions,
+                hooks::blocks,
+                presenceTracker,
+                meters,
+                probe -> dispatch(probe, null));
+        presenceTracker.setDerivedTracking(broadcaster::announcesEndOf);
 
         FailoverBuffer failoverBuffer =
                 new FailoverBuffer(dependencies, this::realAddressesOf, new FailoverBuffer.Listener() {
@@ -221,6 +236,7 @@ public final class Router implements StanzaRouter {
                         delivery,
                         components,
                         presenceTracker,
+                        broadcaster,
                         new RemoteBackpressure(dependencies),
                         replication,
                         meters)
@@ -230,6 +246,13 @@ public final class Router implements StanzaRouter {
     /** Forgets what the router knows about a removed endpoint. Runs on that endpoint's event loop. */
     public void onEndpointRemoved(Endpoint endpoint) {
         presenceTracker.onEndpointRemoved(endpoint);
+        if (endpoint instanceof ClientSession session) {
+            broadcaster.unwatch(session);
+        }
+    }
+
+    public PresenceBroadcasts broadcasts() {
+        return broadcaster;
     }
 
     public ComponentDelivery componentDelivery() {
@@ -499,6 +522,7 @@ public final class Router implements StanzaRouter {
     /** Performs the router's periodic work. Called about once a second. */
     public void tick() {
         presenceTracker.tick();
+        broadcaster.tick();
         components.tick();
     }
 
@@ -509,6 +533,7 @@ public final class Router implements StanzaRouter {
     public void close() {
         bus.onReturned(null);
         subscription.close();
+        broadcaster.close();
         components.close();
         bufferSubscription.close();
         servingSubscription.close();

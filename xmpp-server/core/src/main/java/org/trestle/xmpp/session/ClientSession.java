@@ -1,8 +1,10 @@
 package org.trestle.xmpp.session;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
@@ -51,6 +53,7 @@ public final class ClientSession extends Endpoint {
             new EndpointStanzaSequencerAdapter(this, this::dispatch, this::pending);
     private final @Nullable PendingServiceRequests serviceRequests;
     private @Nullable RebindOrderGuard rebindGuard;
+    private @Nullable PacedOutput pacedOutput;
     private int pings;
 
     /** Whether another node was ever asked to adopt this session. */
@@ -114,6 +117,14 @@ public final class ClientSession extends Endpoint {
     /** Returns the session's presence state, which is confined to its event loop. */
     public SessionPresence presenceState() {
         return presenceState;
+    }
+
+    /** Returns the output for stanzas that the server derives from its state. Runs on the session's event loop. */
+    public PacedOutput pacedOutput() {
+        if (pacedOutput == null) {
+            pacedOutput = new PacedOutput(this);
+        }
+        return pacedOutput;
     }
 
     // The following methods handle stanzas from the client.
@@ -404,7 +415,17 @@ public final class ClientSession extends Endpoint {
         if (serviceRequests != null) {
             serviceRequests.deliveredToService(stanza, context().nanos());
         }
+        if (pacedOutput != null) {
+            pacedOutput.beforeWrite(stanza);
+        }
         return manager.write(stanza, source, copy, origin);
+    }
+
+    @Override
+    protected void onPeerProgress() {
+        if (pacedOutput != null) {
+            pacedOutput.resume();
+        }
     }
 
     /** Returns the unanswered requests if this is the session of a service account, or else null. Thread-safe. */
@@ -509,6 +530,7 @@ public final class ClientSession extends Endpoint {
     @Override
     protected void onTick() {
         manager.tick();
+        onPeerProgress();
         RebindOrderGuard guard = rebindGuard;
         if (guard != null && guard.isExpired(context().nanos())) {
             rebindGuard = null;
@@ -525,6 +547,18 @@ public final class ClientSession extends Endpoint {
                     StreamError.Condition.CONNECTION_TIMEOUT,
                     "the client did not answer an acknowledgement request in time"));
         }
+    }
+
+    @Override
+    protected long nanosUntilOwnCheck() {
+        if (!manager.isIdle() || rebindGuard != null || (pacedOutput != null && pacedOutput.isWaiting())) {
+            return 0;
+        }
+        Instant until = stream().validUntil();
+        return until == null
+                ? Long.MAX_VALUE
+                : TimeUnit.SECONDS.toNanos(
+                        Duration.between(context().timers().now(), until).toSeconds());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session;
 
+import java.util.List;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
@@ -13,8 +14,15 @@ public interface PresenceRules {
      *
      * @param presence available or unavailable presence from the session's full JID
      * @param initial whether the session was not available before
+     * @param toAccounts whether to include the contacts that are local accounts; see {@link PresenceBroadcasts#isEnabled}
      */
-    void broadcast(ClientSession session, Presence presence, boolean initial);
+    void broadcast(ClientSession session, Presence presence, boolean initial, boolean toAccounts);
+
+    /** Returns the local accounts that are subscribed to the presence of the account. Thread-safe. */
+    List<BareJid> localSubscribers(BareJid account);
+
+    /** Returns the local accounts to whose presence the account is subscribed, according to its own roster. Thread-safe. */
+    List<BareJid> localPublishers(BareJid account);
 
     /**
      * Handles a client's subscription stanza (RFC 6121 3). Runs on the session's event loop.

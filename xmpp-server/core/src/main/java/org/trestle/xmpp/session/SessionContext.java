@@ -11,6 +11,7 @@ import org.trestle.xmpp.endpoint.EndpointContext;
 public record SessionContext(
         EndpointContext endpoint,
         FailoverRouting failover,
+        PresenceBroadcasts broadcasts,
         PresenceRules rules,
         NonzaHandler nonzas,
         Function<ClientSession, StreamManagementOperations> streamManagers) {}

@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
@@ -208,7 +209,7 @@ public final class SessionPresence {
             }
         }
         if (available || wasAvailable) {
-            session.sessionContext().rules().broadcast(session, sent, !wasAvailable);
+            broadcastToContacts(sent, !wasAvailable);
         }
         if (available) {
             sendMessageOfTheDay();
@@ -218,6 +219,30 @@ public final class SessionPresence {
             directed.forEach(to -> session.context().router().route(sent.withTo(to), session));
             directed.clear();
         }
+    }
+
+    private void broadcastToContacts(Presence sent, boolean initial) {
+        PresenceBroadcasts broadcasts = session.sessionContext().broadcasts();
+        boolean isEnabled = broadcasts.isEnabled();
+        if (isEnabled) {
+            broadcasts.broadcast(session, sent);
+        }
+        session.sessionContext().rules().broadcast(session, sent, initial, !isEnabled);
+        if (last == null) {
+            broadcasts.unwatch(session);
+        } else if (initial) {
+            broadcasts.watch(session);
+        }
+    }
+
+    /** See {@link PresenceBroadcasts#contactAdded}. */
+    public void contactAdded(BareJid contact) {
+        session.sessionContext().broadcasts().contactAdded(session, contact);
+    }
+
+    /** See {@link PresenceBroadcasts#contactRemoved}. */
+    public void contactRemoved(BareJid contact) {
+        session.sessionContext().broadcasts().contactRemoved(session, contact);
     }
 
     /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). */

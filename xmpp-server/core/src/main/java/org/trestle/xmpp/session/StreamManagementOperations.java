@@ -48,8 +48,14 @@ public interface StreamManagementOperations extends StreamManagementCallbacks {
     /** Requests an acknowledgement, unless a request is outstanding or stream management is disabled. */
     void requestAckOnce();
 
+    /** Requests an acknowledgement as soon as all queued stanzas have been written, if stream management is enabled. */
+    void requestAckWhenWritten();
+
     /** Performs the periodic work of stream management and replication. It is called about once a second. */
     void tick();
+
+    /** Returns whether {@link #tick} and {@link #isOverdue} have nothing to do until the session is woken. */
+    boolean isIdle();
 
     /**
      * Returns whether the client has been silent for too long after an acknowledgement request. If no request is outstanding and

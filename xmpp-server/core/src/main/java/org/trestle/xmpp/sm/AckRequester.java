@@ -39,6 +39,7 @@ final class AckRequester {
     private final UnacknowledgedQueue unacknowledged;
     private final SessionPushWakeupHook wakeup;
     private boolean pending;
+    private boolean wanted;
     private boolean silent;
     private int postponedTicks;
     private long requestedAtNanos;
@@ -51,7 +52,9 @@ final class AckRequester {
     }
 
     void request() {
+        session.wake();
         pending = true;
+        wanted = false;
         postponedTicks = 0;
         requestedAtNanos = session.context().nanos();
         bytesBeforeRequest = unacknowledged.bytes();
@@ -64,12 +67,22 @@ final class AckRequester {
         }
     }
 
+    /** Makes a request due as soon as no stanza is withheld. */
+    void requestWhenWritten() {
+        wanted = true;
+    }
+
     /** Requests an acknowledgement if enough stanzas or bytes are unacknowledged, not counting {@code withheld} stanzas. */
     void requestIfDue(int withheld) {
         int written = unacknowledged.size() - withheld;
-        if (written >= ACK_REQUEST_STANZAS || (written > 0 && unacknowledged.bytes() >= ACK_REQUEST_BYTES)) {
+        if (written >= ACK_REQUEST_STANZAS
+                || (written > 0 && (unacknowledged.bytes() >= ACK_REQUEST_BYTES || (wanted && withheld == 0)))) {
             requestOnce();
         }
+    }
+
+    boolean isIdle() {
+        return !pending && unacknowledged.size() == 0;
     }
 
     void answered() {

@@ -199,6 +199,11 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return settled;
     }
 
+    /** Returns whether no request of the client awaits its answer. */
+    boolean isIdle() {
+        return requests.isEmpty();
+    }
+
     private void answer() {
         for (Request first = requests.peek(); first != null && safe - first.count >= 0; first = requests.peek()) {
             requests.remove();

@@ -243,6 +243,14 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     @Override
+    public void requestAckWhenWritten() {
+        if (isEnabled() && !session.isDetached()) {
+            ackRequests.requestWhenWritten();
+            requestAckIfDue();
+        }
+    }
+
+    @Override
     public boolean isOverdue() {
         return isEnabled() && !session.isDetached() && ackRequests.tick();
     }
@@ -483,6 +491,14 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         inbound.sendPartialAckIfOverdue();
         replication.tick();
+    }
+
+    @Override
+    public boolean isIdle() {
+        return session.lifecycle().phase() == SessionLifecycle.Phase.ESTABLISHED
+                && ackRequests.isIdle()
+                && inbound.isIdle()
+                && replication.isIdle();
     }
 
     private void cancelExpiry() {

@@ -66,4 +66,7 @@ public interface StreamManagementReplication extends SessionReplication {
      * Called about once a second.
      */
     void tick();
+
+    /** Returns whether {@link #tick} has nothing to do while the node has enough memory. */
+    boolean isIdle();
 }

@@ -396,6 +396,12 @@ public final class StreamLifecycleHandler implements XmppStream {
     }
 
     @Override
+    public boolean watchInput(Runnable inputListener) {
+        transport.watchInput(inputListener);
+        return true;
+    }
+
+    @Override
     public void keepAlive() {
         if (!hasEnded()) {
             transport.keepAlive();

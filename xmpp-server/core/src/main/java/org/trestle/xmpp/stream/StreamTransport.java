@@ -86,6 +86,9 @@ public interface StreamTransport {
     /** Whether any input has arrived since the previous call. */
     boolean receivedSinceLastCheck();
 
+    /** See {@link XmppStream#watchInput}. */
+    void watchInput(Runnable listener);
+
     /** Enables or disables reading, to apply backpressure on behalf of the recipients of the peer's stanzas. */
     void reading(boolean on);
 

@@ -86,6 +86,14 @@ public interface XmppStream {
     /** Whether any input, including whitespace (RFC 6120 4.6.1), has arrived since the previous call. */
     boolean receivedSinceLastCheck();
 
+    /**
+     * Runs {@code listener} whenever {@link #receivedSinceLastCheck} becomes true, in place of any earlier listener. Returns
+     * false if the stream cannot report that.
+     */
+    default boolean watchInput(Runnable listener) {
+        return false;
+    }
+
     /** Whether the stream has ended, for any reason. Thread-safe. */
     default boolean hasEnded() {
         return false;

@@ -98,6 +98,11 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
                 sendUnavailable(session, jid);
             }
         }
+        if (session.presence() != null && blocked.stream().anyMatch(jid -> jid.local() == null)) {
+            context.presence().get().localSubscribers(session.address().bareJid()).stream()
+                    .filter(subscriber -> blocked.contains(Jid.of(subscriber.domain())))
+                    .forEach(subscriber -> sendUnavailable(session, subscriber));
+        }
     }
 
     private void sendUnavailable(ClientSession session, Jid to) {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.roster.SharedRosterStore;
@@ -26,7 +27,8 @@ public record DirectoryGroups(
      * Makes these the stored groups of the directory, and leaves all other memberships as they are. Returns the number of
      * changes that must be repeated. Blocks.
      */
-    int store(Tables tables, List<String> problems) throws ConsoleException {
+    int store(Cluster cluster, List<String> problems) throws ConsoleException {
+        Tables tables = cluster.tables();
         Map<String, Row> stored = new HashMap<>();
         for (Row row : tables.rows(GroupStore.TABLE)) {
             Group group = Group.decode(row);
@@ -42,14 +44,14 @@ public record DirectoryGroups(
         for (Map.Entry<String, Set<String>> group : members.entrySet()) {
             String key = GroupStore.nameKey(group.getKey());
             Row row = stored.get(key);
-            if (group.getValue().size() > Group.MAX_ROSTER_MEMBERS) {
-                problems.add("the group " + group.getKey() + " has more than " + Group.MAX_ROSTER_MEMBERS
+            if (group.getValue().size() > Group.maxRosterMembers(cluster)) {
+                problems.add("the group " + group.getKey() + " has more than " + Group.maxRosterMembers(cluster)
                         + " members and is not a shared roster; exclude it with --roster-groups");
                 continue;
             }
             if (!ids.containsKey(key)) {
                 Group wanted =
-                        new Group(row == null ? GroupStore.newId() : row.key(), group.getKey(), "", true, domain);
+                        new Group(row == null ? GroupStore.newId() : row.key(), group.getKey(), "", true, domain, null);
                 if (row == null && vacancies-- <= 0) {
                     omitted++;
                     continue;

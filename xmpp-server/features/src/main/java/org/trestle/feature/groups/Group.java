@@ -1,6 +1,7 @@
 package org.trestle.feature.groups;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.VersionedEncoding;
 
@@ -10,17 +11,22 @@ import org.trestle.cluster.api.VersionedEncoding;
  * @param id a random value to which memberships and rights refer, so that a later group of the same name inherits nothing
  * @param sharedRoster whether the members are in each other's rosters
  * @param directory the domain whose LDAP directory defines the group, or null if an operator does
+ * @param allAccountsOf the domain whose accounts all become members, or null
  */
 public record Group(
         String id,
         String name,
         String description,
         boolean sharedRoster,
-        @Nullable String directory) {
-    /** The maximum size of a shared roster. The stored data and the presence traffic grow with the square of the size. */
-    public static final int MAX_ROSTER_MEMBERS = 500;
+        @Nullable String directory,
+        @Nullable String allAccountsOf) {
+    /** The maximum size of a shared roster during an upgrade from version 1.0.0, which copies it into each member's roster. */
+    private static final int MAX_COPIED_MEMBERS = 500;
 
-    /** The maximum size of any other group, which is also the number of affiliations that a room can hold. */
+    /** The maximum of the sizes of one account's shared rosters together. Its whole roster must fit into a session's queue. */
+    static final int MAX_SHARED_CONTACTS = 20_000;
+
+    /** The maximum size of a group, which is also the number of affiliations that a room can hold. */
     public static final int MAX_MEMBERS = 5_000;
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
@@ -30,8 +36,18 @@ public record Group(
         return directory == null ? name : name + "@" + directory;
     }
 
-    int maxMembers() {
-        return sharedRoster ? MAX_ROSTER_MEMBERS : MAX_MEMBERS;
+    /** Returns the maximum size of a group with a shared roster. */
+    public static int maxRosterMembers(Cluster cluster) {
+        return cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS ? MAX_COPIED_MEMBERS : MAX_MEMBERS;
+    }
+
+    int maxMembers(Cluster cluster) {
+        return sharedRoster ? maxRosterMembers(cluster) : MAX_MEMBERS;
+    }
+
+    /** Returns whether the account is a member because all accounts of its domain are. */
+    boolean includesAutomatically(String account) {
+        return allAccountsOf != null && account.endsWith("@" + allAccountsOf);
     }
 
     byte[] encode() {
@@ -40,6 +56,9 @@ public record Group(
             out.writeUTF(description);
             out.writeBoolean(sharedRoster);
             out.writeUTF(directory == null ? "" : directory);
+            if (allAccountsOf != null) {
+                out.writeUTF(allAccountsOf);
+            }
         });
     }
 
@@ -49,7 +68,13 @@ public record Group(
             String description = in.readUTF();
             boolean sharedRoster = in.readBoolean();
             String directory = in.readUTF();
-            return new Group(row.key(), name, description, sharedRoster, directory.isEmpty() ? null : directory);
+            return new Group(
+                    row.key(),
+                    name,
+                    description,
+                    sharedRoster,
+                    directory.isEmpty() ? null : directory,
+                    in.available() > 0 ? in.readUTF() : null);
         });
     }
 }

@@ -17,13 +17,15 @@ public final class GroupAccess {
         return GroupStore.idsOf(node.cluster().tables(), jid).stream()
                 .map(store::byId)
                 .filter(Objects::nonNull)
-                .map(group -> group.directory() == null
-                        ? new AccessGrant(
-                                AccessGrant.Kind.GROUP,
-                                group.name(),
-                                "",
-                                () -> store.removeMembers(group, List.of(jid)))
-                        : new AccessGrant(AccessGrant.Kind.GROUP, group.qualifiedName(), "from LDAP", null))
+                .map(group -> group.includesAutomatically(jid)
+                        ? new AccessGrant(AccessGrant.Kind.GROUP, group.name(), "has all accounts of the domain", null)
+                        : group.directory() == null
+                                ? new AccessGrant(
+                                        AccessGrant.Kind.GROUP,
+                                        group.name(),
+                                        "",
+                                        () -> store.removeMembers(group, List.of(jid)))
+                                : new AccessGrant(AccessGrant.Kind.GROUP, group.qualifiedName(), "from LDAP", null))
                 .toList();
     }
 

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
@@ -21,6 +22,7 @@ import org.trestle.feature.muc.model.RoomConfig;
 import org.trestle.feature.muc.model.RoomPrivacySettings;
 import org.trestle.feature.muc.store.MucServiceDomains;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -59,6 +61,10 @@ public final class GroupCommands {
             .with("description", OutputSchema.TEXT, summary -> summary.group().description())
             .with("sharedRoster", OutputSchema.FLAG, summary -> summary.group().sharedRoster())
             .optional("directory", OutputSchema.TEXT, summary -> summary.group().directory())
+            .optional(
+                    "allAccountsOf",
+                    OutputSchema.TEXT,
+                    summary -> summary.group().allAccountsOf())
             .with("members", OutputSchema.NUMBER, Summary::size);
 
     private static final OutputFields<Page> PAGE = OutputFields.<Page>of()
@@ -90,6 +96,11 @@ public final class GroupCommands {
                     "directory",
                     OutputSchema.TEXT,
                     details -> details.group().directory())
+            .optional(
+                    "All accounts",
+                    "allAccountsOf",
+                    OutputSchema.TEXT,
+                    details -> details.group().allAccountsOf())
             .with("Members", "members", OutputSchema.column(OutputSchema.TEXT), Details::members);
 
     private static final OutputFields<Details> DETAILS = LABELLED.with(
@@ -120,8 +131,8 @@ public final class GroupCommands {
         return List.of(
                 CommandDefinition.change(
                         "xmpp group add",
-                        "<group> [--description TEXT] [--roster SWITCH]",
-                        "adds a group, whose members are each other's contacts unless --roster is off",
+                        "<group> [--description TEXT] [--roster SWITCH] [--all-accounts DOMAIN]",
+                        "adds a group, whose members are each other's contacts unless --roster is off; with --all-accounts, every account of the domain is a member",
                         GroupCommands::add),
                 CommandDefinition.readOnly(
                         "xmpp group list",
@@ -137,8 +148,8 @@ public final class GroupCommands {
                         GroupCommands::show),
                 CommandDefinition.change(
                         "xmpp group set",
-                        "<group> [--name NAME] [--description TEXT] [--roster SWITCH]",
-                        "renames or changes a group; the value none removes the description",
+                        "<group> [--name NAME] [--description TEXT] [--roster SWITCH] [--all-accounts DOMAIN]",
+                        "renames or changes a group; the value none removes the description, or ends --all-accounts",
                         GroupCommands::set),
                 CommandDefinition.change(
                         "xmpp group del",
@@ -168,13 +179,39 @@ public final class GroupCommands {
     }
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException {
+        String domain = allAccountsOption(request);
         Group group = Await.appliedEverywhere(
                 cluster,
                 groups.add(
                         request.argument(0),
                         Objects.requireNonNullElse(request.option("--description"), ""),
                         PageOptions.choice(request, "--roster", Switch.ON) == Switch.ON));
-        return Confirmation.of("group " + group.name() + " added");
+        if (domain == null) {
+            return Confirmation.of("group " + group.name() + " added");
+        }
+        await(groups.includeAllAccounts(group, domain));
+        return synchronize(request, "group " + group.name() + " added");
+    }
+
+    /** Returns the domain that {@code --all-accounts} names, or null if the option is absent or none. */
+    private @Nullable String allAccountsOption(ConsoleRequest request) throws ConsoleException {
+        String typed = request.option("--all-accounts");
+        if (typed == null || typed.equalsIgnoreCase("none")) {
+            return null;
+        }
+        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "a group of all accounts needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+        }
+        if (Jid.parse(typed) instanceof DomainJid domain
+                && settings.domainNames().contains(domain.domain())) {
+            return domain.domain();
+        }
+        throw new ConsoleException(
+                ErrorCategory.MISSING,
+                "\"" + typed
+                        + "\" is not a domain of this server; nothing was changed; \"xmpp status\" shows the domains");
     }
 
     private Page list(ConsoleRequest request) throws ConsoleException {
@@ -207,15 +244,19 @@ public final class GroupCommands {
     }
 
     private Confirmation set(ConsoleRequest request) throws ConsoleException {
-        if (Stream.of("--name", "--description", "--roster").noneMatch(request::has)) {
+        if (Stream.of("--name", "--description", "--roster", "--all-accounts").noneMatch(request::has)) {
             throw new ConsoleException("no option says what to change; \"xmpp group set --help\" lists them");
         }
         String description = request.option("--description");
+        String domain = allAccountsOption(request);
         Group group = await(groups.change(
                 group(request),
                 request.option("--name"),
                 "none".equalsIgnoreCase(description) ? "" : description,
                 request.has("--roster") ? PageOptions.choice(request, "--roster", Switch.ON) == Switch.ON : null));
+        if (request.has("--all-accounts")) {
+            await(groups.includeAllAccounts(group, domain));
+        }
         return synchronize(request, "group " + group.qualifiedName() + " changed");
     }
 

@@ -40,7 +40,7 @@ public final class GroupStore {
     /** Maps a qualified name in lower case to the ID, so that two nodes cannot give one name to two groups. */
     static final String NAMES = "group-names";
 
-    private static final String USERS = "users";
+    static final String USERS = "users";
     private static final int MAX_NAME_CHARS = 100;
     private static final int MAX_DESCRIPTION_CHARS = 500;
     private static final int MAX_MEMBERS_PER_CHANGE = 100;
@@ -118,7 +118,8 @@ public final class GroupStore {
                         ErrorCategory.CONFLICT,
                         "there are " + MAX_GROUPS + " groups, which is the limit; delete one first");
             }
-            Group group = new Group(newId(), checkedName(name), checkedDescription(description), sharedRoster, null);
+            Group group =
+                    new Group(newId(), checkedName(name), checkedDescription(description), sharedRoster, null, null);
             requireFree(group.name());
             return new Plan<>(creation(Change.of(), group).build(), group);
         });
@@ -136,8 +137,9 @@ public final class GroupStore {
                     name == null ? before.name() : checkedName(name),
                     description == null ? before.description() : checkedDescription(description),
                     sharedRoster == null ? before.sharedRoster() : sharedRoster,
-                    name == null ? before.directory() : null);
-            if (after.maxMembers() < before.maxMembers()) {
+                    name == null ? before.directory() : null,
+                    before.allAccountsOf());
+            if (after.maxMembers(cluster) < before.maxMembers(cluster)) {
                 requireSize(after, size);
             }
             Change.Builder change = Change.of().put(TABLE, after.id(), after.encode(), row.version());
@@ -146,6 +148,26 @@ public final class GroupStore {
                 putName(change.delete(NAMES, nameKey(before.qualifiedName())), after);
             }
             return new Plan<>(change.build(), after);
+        });
+    }
+
+    /** Makes all present and future accounts of a domain members of a group. With null, the present members stay. */
+    public CompletionStage<Group> includeAllAccounts(Group group, @Nullable String domain) {
+        return update(() -> {
+            Row row = editable(group);
+            Group before = Group.decode(row);
+            Group after = new Group(
+                    before.id(),
+                    before.name(),
+                    before.description(),
+                    before.sharedRoster(),
+                    before.directory(),
+                    domain);
+            return new Plan<>(
+                    Change.of()
+                            .put(TABLE, after.id(), after.encode(), row.version())
+                            .build(),
+                    after);
         });
     }
 
@@ -185,11 +207,11 @@ public final class GroupStore {
         editable(group);
         int members = members(group).size();
         requireSize(group, members + 1);
-        if (members + invited >= group.maxMembers()) {
+        if (members + invited >= group.maxMembers(cluster)) {
             throw new AccountException(
                     ErrorCategory.CONFLICT,
                     "the group " + group.name() + " has " + members + " members and " + invited
-                            + " open invitations, and its limit is " + group.maxMembers()
+                            + " open invitations, and its limit is " + group.maxMembers(cluster)
                             + "; revoke an invitation, or split the group");
         }
     }
@@ -197,9 +219,15 @@ public final class GroupStore {
     private CompletionStage<Void> setMembership(Group group, List<String> accounts, boolean member) {
         List<String> batch = accounts.subList(0, Math.min(accounts.size(), MAX_MEMBERS_PER_CHANGE));
         return update(() -> {
-                    editable(group);
+                    Group current = Group.decode(editable(group));
                     Change.Builder change = Change.of();
                     for (String account : batch) {
+                        if (!member && current.includesAutomatically(account)) {
+                            throw new AccountException(
+                                    ErrorCategory.CONFLICT,
+                                    "all accounts of " + current.allAccountsOf() + " are members of " + current.name()
+                                            + "; end that first with \"xmpp group set <group> --all-accounts none\"");
+                        }
                         Row row = tables.get(Membership.TABLE, account);
                         Set<String> ids = idsOf(tables, account);
                         if (member ? ids.add(group.id()) : ids.remove(group.id())) {
@@ -266,14 +294,14 @@ public final class GroupStore {
         }
     }
 
-    private static void requireSize(Group group, int members) throws AccountException {
-        if (members > group.maxMembers()) {
+    private void requireSize(Group group, int members) throws AccountException {
+        if (members > group.maxMembers(cluster)) {
             throw new AccountException(
                     ErrorCategory.CONFLICT,
                     "the group " + group.name() + " would have " + members + " members, but "
-                            + (group.sharedRoster()
-                                    ? "a shared roster has at most " + Group.MAX_ROSTER_MEMBERS
-                                            + "; split it, or use --roster off"
+                            + (group.maxMembers(cluster) < Group.MAX_MEMBERS
+                                    ? "a shared roster has at most " + group.maxMembers(cluster)
+                                            + " until every node is upgraded; split it, or use --roster off"
                                     : "a group has at most " + Group.MAX_MEMBERS + "; split it"));
         }
     }

@@ -34,6 +34,7 @@ public final class GroupSyncTask implements AlarmTracker.Source, AutoCloseable {
     private final Executor executor;
     private final SharedRosterSync rosters;
     private final RoomGroupSync rooms;
+    private final AllAccountsSync allAccounts;
     private final ClusterTask task;
     private final List<ListenerRegistration> subscriptions;
 
@@ -44,16 +45,24 @@ public final class GroupSyncTask implements AlarmTracker.Source, AutoCloseable {
         this.timers = timers;
         this.executor = executor;
         this.rosters = rosters;
+        this.allAccounts = new AllAccountsSync(tables);
         this.rooms = new RoomGroupSync(tables, executor);
         this.task = new ClusterTask(
                 cluster,
                 timers,
                 new BackgroundTaskHealth("group-sync", registry),
-                () -> tables.size(Membership.TABLE) > 0 || tables.size(RoomGroups.TABLE) > 0,
+                () -> tables.size(GroupStore.TABLE) > 0
+                        || tables.size(Membership.TABLE) > 0
+                        || tables.size(RoomGroups.TABLE) > 0,
                 this::run);
         this.subscriptions = List.of(
                 tables.watch(GroupStore.TABLE, (before, after) -> task.request(Duration.ZERO)),
                 tables.watch(Membership.TABLE, (before, after) -> task.request(Duration.ZERO)),
+                tables.watch(GroupStore.USERS, (before, after) -> {
+                    if (before == null && allAccounts.isNeeded()) {
+                        task.request(Duration.ZERO);
+                    }
+                }),
                 cluster.onServing(serving -> task.request(Duration.ZERO)));
         task.repeatEvery(CHECK_INTERVAL);
     }
@@ -64,6 +73,19 @@ public final class GroupSyncTask implements AlarmTracker.Source, AutoCloseable {
 
     /** Does a bounded part of the work on this node, and completes with true if more remains. Rights are updated first. */
     CompletionStage<Boolean> run() {
+        return CompletableFuture.supplyAsync(this::updateMembers, executor)
+                .thenCompose(mustRepeat -> updateRoomsAndRosters().thenApply(more -> more || mustRepeat));
+    }
+
+    private boolean updateMembers() {
+        try {
+            return allAccounts.run();
+        } catch (ConsoleException failure) {
+            throw new CompletionException(failure);
+        }
+    }
+
+    private CompletionStage<Boolean> updateRoomsAndRosters() {
         return CompletableFuture.completedFuture(null)
                 .thenComposeAsync(start -> rooms.run(), executor)
                 .handleAsync(
@@ -88,7 +110,7 @@ public final class GroupSyncTask implements AlarmTracker.Source, AutoCloseable {
 
     /** Describes the rosters and rooms that could not be updated. */
     List<String> problems() {
-        return Stream.of(rosters.problem(), rooms.problem())
+        return Stream.of(allAccounts.problem(), rosters.problem(), rooms.problem())
                 .filter(Objects::nonNull)
                 .toList();
     }

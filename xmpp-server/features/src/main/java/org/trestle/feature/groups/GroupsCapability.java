@@ -8,11 +8,13 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.pubsub.PubSubFeature;
+import org.trestle.feature.roster.RosterFeature;
 
 /** Registers groups with the node. */
 public final class GroupsCapability {
     public static final Capability DECLARATION = Capability.builder()
             .featureAfter(MucFeature.class, PubSubFeature.class, GroupRoomsFeature::new)
+            .featureAfter(RosterFeature.class, GroupRostersFeature::new)
             .commands(GroupCommands::definitions)
             .table(GroupStore.TABLE, CONFIGURATION)
             .table(GroupStore.NAMES, CONFIGURATION)

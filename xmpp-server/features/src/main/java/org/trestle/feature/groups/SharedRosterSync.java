@@ -14,12 +14,16 @@ import org.trestle.feature.roster.SharedRosterStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** Puts the members of each group with a shared roster into each other's rosters. Thread-safe; blocks. */
+/**
+ * Keeps the stored rosters in step with the groups. While the cluster has members of version 1.0.0, it copies the members of
+ * each group with a shared roster into each other's rosters. Afterwards it removes the copies, and only reports the accounts
+ * whose groups are too large together. Thread-safe; blocks.
+ */
 public final class SharedRosterSync {
     private static final int MAX_LISTED_ACCOUNTS = 5;
 
     /** The state in which a roster was found to agree with the account's groups, or to have no room for their members. */
-    private record Checked(long rosterVersion, List<GroupSnapshot.Revision> groups, boolean fits) {}
+    private record Checked(long rosterVersion, List<GroupSnapshot.Revision> groups, boolean isCopied, boolean fits) {}
 
     private final Cluster cluster;
     private final SharedRosterStore rosters;
@@ -44,7 +48,7 @@ public final class SharedRosterSync {
             return 0;
         }
         synchronized (lock) {
-            int rejected = directory.store(cluster.tables(), problems);
+            int rejected = directory.store(cluster, problems);
             int remaining = rejected > 0 ? rejected : run(timeIsUp);
             List<String> refused = overfull.stream()
                     .filter(account -> account.endsWith("@" + directory.domain()))
@@ -63,6 +67,7 @@ public final class SharedRosterSync {
             checked.keySet().retainAll(snapshot.accounts());
             ChangeBatcher changes = new ChangeBatcher(cluster.tables());
             int remaining = 0;
+            boolean isCopied = cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS;
             for (String jid : snapshot.accounts()) {
                 BareJid account = BareJid.of(jid);
                 List<Group> groups = snapshot.groupsOf(jid).stream()
@@ -74,6 +79,7 @@ public final class SharedRosterSync {
                 Checked last = checked.get(jid);
                 if (last != null
                         && last.rosterVersion() == version
+                        && last.isCopied() == isCopied
                         && last.groups().equals(revisions)) {
                     continue;
                 }
@@ -83,13 +89,16 @@ public final class SharedRosterSync {
                 }
                 Change change;
                 try {
-                    change = rosters.plan(account, contacts(snapshot, jid, groups));
+                    change = rosters.plan(account, isCopied ? contacts(snapshot, jid, groups) : Map.of());
                 } catch (IllegalArgumentException overLimit) {
-                    checked.put(jid, new Checked(version, revisions, false));
+                    checked.put(jid, new Checked(version, revisions, isCopied, false));
                     continue;
                 }
                 if (change.ops().isEmpty()) {
-                    checked.put(jid, new Checked(version, revisions, true));
+                    int contacts = revisions.stream()
+                            .mapToInt(GroupSnapshot.Revision::members)
+                            .sum();
+                    checked.put(jid, new Checked(version, revisions, isCopied, contacts <= Group.MAX_SHARED_CONTACTS));
                 } else {
                     checked.remove(jid);
                     changes.add(change);

@@ -4,8 +4,11 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -111,6 +114,35 @@ final class RosterCodec {
             }
             return new Roster(contacts, notices);
         });
+    }
+
+    /** Finds the state of one contact without decoding the others. An unreadable roster counts as empty. */
+    static SubscriptionState stateOf(byte[] value, Jid jid) {
+        byte[] wanted = jid.toString().getBytes(StandardCharsets.UTF_8);
+        ByteBuffer in = ByteBuffer.wrap(value);
+        try {
+            for (int left = in.get() == FORMAT.version() ? in.getInt() : 0; left > 0; left--) {
+                int flags = in.get();
+                SubscriptionState state = SubscriptionState.of(Byte.toUnsignedInt(in.get()));
+                int start = in.position() + Short.BYTES;
+                skipBlocks(in, 1);
+                if (Arrays.equals(value, start, in.position(), wanted, 0, wanted.length)) {
+                    return state;
+                }
+                skipBlocks(in, (flags & NAMED) == 0 ? 0 : 1);
+                skipBlocks(in, Byte.toUnsignedInt(in.get()) + (state.in() ? 1 : 0));
+            }
+        } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException unreadable) {
+            return SubscriptionState.NONE;
+        }
+        return SubscriptionState.NONE;
+    }
+
+    private static void skipBlocks(ByteBuffer in, int count) {
+        for (int i = 0; i < count; i++) {
+            int length = Short.toUnsignedInt(in.getShort());
+            in.position(in.position() + length);
+        }
     }
 
     private static Contact contact(DataInputStream in) throws IOException {

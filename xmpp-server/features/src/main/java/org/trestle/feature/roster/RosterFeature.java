@@ -25,6 +25,19 @@ public final class RosterFeature implements Feature {
 
     private volatile SubscriptionTokens tokens = (token, inviter) -> null;
 
+    private volatile SharedGroups groups = SharedGroups.NONE;
+    private volatile SharedGroups.Listener groupListener = (account, before, after) -> {};
+
+    /**
+     * Makes the members of these groups each other's contacts. It is called while the features are installed.
+     *
+     * @return the listener that the caller must notify of each change
+     */
+    public SharedGroups.Listener share(SharedGroups shared) {
+        groups = shared;
+        return groupListener;
+    }
+
     /** Approves the subscription requests that carry one of these tokens. It is called while the features are installed. */
     public void acceptTokens(SubscriptionTokens accepted) {
         tokens = accepted;
@@ -44,8 +57,12 @@ public final class RosterFeature implements Feature {
                 services.cluster().tables(),
                 limits,
                 meters,
-                jid -> services.principalOf(jid).type().hasFreeIdentities());
-        RosterRequestHandler requests = new RosterRequestHandler(services, context.router(), rosters, limits, meters);
+                jid -> services.principalOf(jid).type().hasFreeIdentities(),
+                account -> groups.of(account));
+        RosterNotifier changes = new RosterNotifier(services, context.router(), rosters, meters);
+        groupListener = changes::groupsChanged;
+        RosterRequestHandler requests =
+                new RosterRequestHandler(services, context.router(), rosters, changes, limits, meters);
         context.iq(
                 Iq.Type.GET,
                 "query",
@@ -73,10 +90,10 @@ public final class RosterFeature implements Feature {
             }
         }
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
-        context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));
+        context.rosters(account -> RosterRequestHandler.listed(
+                rosters.sharedOf(account).applyTo(rosters.of(account).roster()), null));
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> PRE_APPROVAL);
-        RosterNotifier changes = new RosterNotifier(services, context.router(), rosters, meters);
         SubscriptionRules rules = new SubscriptionRules(
                 services,
                 context.router(),

@@ -86,7 +86,8 @@ final class RosterNotifier {
         RosterStore.VersionedRoster old = before == null ? null : rosters.decoded(account, before);
         RosterStore.VersionedRoster now = rosters.decoded(account, after);
         if (now != null) {
-            Difference difference = difference(old == null ? Roster.EMPTY : old.roster(), now);
+            Difference difference =
+                    difference(old == null ? Roster.EMPTY : old.roster(), now, rosters.sharedOf(account));
             sessions.forEach(
                     session -> services.delivery().deliverFromLog(session, () -> notifySession(session, difference)));
             // Report each new presence subscriber to other features, such as PEP. Only the node that hosts the
@@ -109,8 +110,51 @@ final class RosterNotifier {
      */
     void returned(ClientSession session) {
         RosterStore.VersionedRoster now = rosters.of(session.address().bareJid());
+        SharedContacts shared = rosters.sharedOf(session.address().bareJid());
         if (RosterVersions.isInterested(session) && RosterVersions.advance(session, now.version())) {
-            push(session, difference(Roster.EMPTY, now));
+            push(session, difference(Roster.EMPTY, now, shared));
+        }
+        String known = RosterVersions.shared(session);
+        if (RosterVersions.isInterested(session) && !known.equals(shared.version())) {
+            SharedContacts none = new SharedContacts(shared.account(), List.of());
+            session.pacedOutput().add(new SharedContactPusher(session, rosters, this, none, shared, known.isEmpty()));
+        }
+    }
+
+    /** Notifies the local clients of an account that its groups have changed. Runs on the thread that applies the log. */
+    void groupsChanged(BareJid account, List<SharedGroup> before, List<SharedGroup> after) {
+        SharedContacts latest = new SharedContacts(account, after);
+        for (ClientSession session : sessions(account.toString())) {
+            services.delivery().deliverFromLog(session, () -> {
+                SharedContactPusher running = session.pacedOutput().pending(SharedContactPusher.class);
+                SharedContacts earlier = new SharedContacts(account, before);
+                boolean isExact = RosterVersions.shared(session).equals(earlier.version());
+                if (running != null) {
+                    running.continueTo(latest);
+                } else if (!session.isRestoring()) {
+                    session.pacedOutput()
+                            .add(new SharedContactPusher(session, rosters, this, earlier, latest, isExact));
+                }
+            });
+        }
+    }
+
+    /** Reports to other features that a session's account has become a subscriber of a shared contact. */
+    void subscribed(ClientSession session, BareJid publisher) {
+        BareJid subscriber = session.address().bareJid();
+        List<Binding> bindings = directory.bindings(subscriber.toString());
+        if (!bindings.isEmpty() && bindings.get(0).session().equals(session.id())) {
+            extension.subscriberAdded(publisher, subscriber);
+        }
+    }
+
+    /** Pushes the current item of a contact. Runs on the session's event loop. */
+    void pushAgain(ClientSession session, Jid contact) {
+        BareJid account = session.address().bareJid();
+        if (RosterVersions.isInterested(session)) {
+            Contact shown = rosters.sharedOf(account)
+                    .applyTo(rosters.of(account).roster().contact(contact));
+            session.deliver(push(session, "push-again", RosterVersions.ofClient(session), shown.item()), null);
         }
     }
 
@@ -124,17 +168,24 @@ final class RosterNotifier {
         return sessions;
     }
 
-    private static Difference difference(Roster before, RosterStore.VersionedRoster now) {
+    private static Difference difference(Roster before, RosterStore.VersionedRoster now, SharedContacts shared) {
         Map<Jid, Contact> all = new LinkedHashMap<>();
         before.contacts().forEach(contact -> all.put(contact.jid(), Contact.unknown(contact.jid())));
         now.roster().contacts().forEach(contact -> all.put(contact.jid(), contact));
         Difference difference = new Difference(
-                now.version(), now.roster().notices(), new ArrayList<>(1), new ArrayList<>(1), new ArrayList<>(1));
-        for (Contact contact : all.values()) {
-            Contact old = before.contact(contact.jid());
-            if (old.equals(contact)) {
+                now.version(),
+                now.roster().notices().stream()
+                        .filter(notice -> !shared.contains(notice.from()))
+                        .toList(),
+                new ArrayList<>(1),
+                new ArrayList<>(1),
+                new ArrayList<>(1));
+        for (Contact stored : all.values()) {
+            if (stored.equals(before.contact(stored.jid()))) {
                 continue;
             }
+            Contact old = shared.applyTo(before.contact(stored.jid()));
+            Contact contact = shared.applyTo(stored);
             if ((old.listed() || contact.listed()) && !contact.item().equals(old.item())) {
                 difference.items.add(contact.item());
             }
@@ -191,7 +242,7 @@ final class RosterNotifier {
     }
 
     private boolean isSubscriber(BareJid account, Jid contact) {
-        return rosters.of(account).roster().contact(contact).state().from();
+        return rosters.isSubscriber(account, contact);
     }
 
     /**
@@ -239,12 +290,18 @@ final class RosterNotifier {
         for (Element item : difference.items) {
             String id = "push-" + difference.version + (number++ == 0 ? "" : "-" + number);
             boolean last = number == difference.items.size();
-            Element query = Element.of("query", RosterFeature.NAMESPACE)
-                    .attribute("ver", difference.version + (last ? "" : "." + number))
-                    .child(item)
-                    .build();
-            meters.push();
-            session.deliver(Iq.of(Iq.Type.SET, session.address().bareJid(), session.address(), id, query), null);
+            String version = difference.version + (last ? RosterVersions.shared(session) : "." + number);
+            session.deliver(push(session, id, version, item), null);
         }
+    }
+
+    /** Builds and counts a roster push. */
+    Iq push(ClientSession session, String id, String version, Element item) {
+        meters.push();
+        Element query = Element.of("query", RosterFeature.NAMESPACE)
+                .attribute("ver", version)
+                .child(item)
+                .build();
+        return Iq.of(Iq.Type.SET, session.address().bareJid(), session.address(), id, query);
     }
 }

@@ -1,9 +1,11 @@
 package org.trestle.feature.roster;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.BareJid;
@@ -23,6 +25,7 @@ final class RosterRequestHandler {
     private final FeatureServices services;
     private final StanzaRouter router;
     private final RosterStore rosters;
+    private final RosterNotifier notifier;
     private final RosterLimits limits;
     private final RosterMeters meters;
 
@@ -30,11 +33,13 @@ final class RosterRequestHandler {
             FeatureServices services,
             StanzaRouter router,
             RosterStore rosters,
+            RosterNotifier notifier,
             RosterLimits limits,
             RosterMeters meters) {
         this.services = services;
         this.router = router;
         this.rosters = rosters;
+        this.notifier = notifier;
         this.limits = limits;
         this.meters = meters;
     }
@@ -59,23 +64,25 @@ final class RosterRequestHandler {
             return;
         }
         RosterStore.VersionedRoster held = rosters.of(from.bareJid());
+        SharedContacts shared = rosters.sharedOf(from.bareJid());
         RosterVersions.advance(session, held.version());
+        RosterVersions.setShared(session, shared.version());
         String known = request.element().attribute("ver");
-        String now = Long.toString(held.version());
+        String now = held.version() + shared.version();
         if (now.equals(known)) {
             request.answer();
             return;
         }
-        request.answer(listed(held, known == null ? null : now));
+        request.answer(listed(shared.applyTo(held.roster()), known == null ? null : now));
     }
 
     /**
      * Builds the roster {@code query} element. Contacts that are not roster items, because they have only requested a
      * subscription, are omitted.
      */
-    static Element listed(RosterStore.VersionedRoster held, @Nullable String version) {
+    static Element listed(Collection<Contact> contacts, @Nullable String version) {
         Element.Builder query = Element.of("query", RosterFeature.NAMESPACE).attribute("ver", version);
-        for (Contact contact : held.roster().contacts()) {
+        for (Contact contact : contacts) {
             if (contact.listed()) {
                 query.child(contact.item());
             }
@@ -100,12 +107,12 @@ final class RosterRequestHandler {
         } else if ("remove".equals(item.attribute("subscription"))) {
             remove(request, from.bareJid(), jid.bare());
         } else {
-            put(request, jid.bare(), item);
+            put(request, rosters.sharedOf(from.bareJid()), jid.bare(), item);
         }
     }
 
     /** Adds or updates an item. A client can set only the name and the groups of an item (RFC 6121 2.3, 2.4). */
-    private void put(IqRequest request, Jid contact, Element item) {
+    private void put(IqRequest request, SharedContacts shared, Jid contact, Element item) {
         List<String> groups = new ArrayList<>();
         for (Element child : item.children()) {
             if (child.is("group", RosterFeature.NAMESPACE)) {
@@ -121,8 +128,9 @@ final class RosterRequestHandler {
         change(
                 request,
                 null,
-                (ownRoster, none) -> RosterUpdate.of(
-                        ownRoster.with(ownRoster.contact(contact).listed(name, groups)), none));
+                (ownRoster, none) ->
+                        RosterUpdate.of(ownRoster.with(shared.edited(ownRoster.contact(contact), name, groups)), none),
+                session -> {});
     }
 
     /** Returns the error for an item with this name and these groups, or null if they are valid. */
@@ -155,16 +163,28 @@ final class RosterRequestHandler {
         return StanzaError.of(Condition.NOT_ACCEPTABLE, text);
     }
 
-    /** Removes an item, which cancels the subscriptions in both directions (RFC 6121 2.5). */
+    /**
+     * Removes an item, which cancels the subscriptions in both directions (RFC 6121 2.5). A shared contact loses only what the
+     * user has added, and is pushed again.
+     */
     private void remove(IqRequest request, BareJid account, Jid contact) {
         BareJid other =
                 contact instanceof BareJid bare && services.domains().test(bare.domain()) && !bare.equals(account)
                         ? bare
                         : null;
+        boolean isShared = rosters.sharedOf(account).contains(contact);
         change(
                 request,
                 other,
-                (ownRoster, contactRoster) -> removed(account, contact, other != null, ownRoster, contactRoster));
+                (ownRoster, contactRoster) ->
+                        isShared && !ownRoster.contact(contact).listed()
+                                ? RosterUpdate.of(ownRoster, contactRoster)
+                                : removed(account, contact, other != null, ownRoster, contactRoster),
+                session -> {
+                    if (isShared) {
+                        notifier.pushAgain(session, contact);
+                    }
+                });
     }
 
     private static RosterUpdate removed(
@@ -194,7 +214,8 @@ final class RosterRequestHandler {
         return new RosterUpdate(ownRoster.with(Contact.unknown(jid)), others, false, onward, null);
     }
 
-    private void change(IqRequest request, @Nullable BareJid other, RosterStore.Plan plan) {
+    private void change(
+            IqRequest request, @Nullable BareJid other, RosterStore.Plan plan, Consumer<ClientSession> afterAnswer) {
         FullJid from = requester(request);
         ClientSession session = from == null ? null : session(from);
         if (session == null) {
@@ -207,6 +228,7 @@ final class RosterRequestHandler {
                             failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
                     if (refusal == null) {
                         request.answer();
+                        afterAnswer.accept(session);
                         draft.onward().forEach(stanza -> router.route(stanza, session));
                     } else {
                         request.refuse(refusal);

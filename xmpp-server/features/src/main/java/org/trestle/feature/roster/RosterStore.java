@@ -56,17 +56,24 @@ final class RosterStore {
     private final RosterLimits limits;
     private final RosterMeters meters;
     private final Predicate<Jid> hasFreeIdentity;
+    private final SharedGroups groups;
     private final AccountTaskQueue actors = new AccountTaskQueue();
     private final AccountTaskQueue contacts = new AccountTaskQueue();
     private final RosterCache cache = new RosterCache(NodeMemory.heapPercent(CACHE_HEAP_PERCENT));
 
     /** Creates a store for the operator's changes, which may use the whole of each roster. */
     RosterStore(Tables tables, RosterLimits limits, RosterMeters meters) {
-        this(tables, limits, meters, jid -> false);
+        this(tables, limits, meters, jid -> false, SharedGroups.NONE);
     }
 
     /** @param hasFreeIdentity whether the subscription requests of an address are limited to an {@link ObjectShare} */
-    RosterStore(Tables tables, RosterLimits limits, RosterMeters meters, Predicate<Jid> hasFreeIdentity) {
+    RosterStore(
+            Tables tables,
+            RosterLimits limits,
+            RosterMeters meters,
+            Predicate<Jid> hasFreeIdentity,
+            SharedGroups groups) {
+        this.groups = groups;
         this.hasFreeIdentity = hasFreeIdentity;
         this.tables = tables;
         this.limits = limits;
@@ -81,6 +88,23 @@ final class RosterStore {
         }
         VersionedRoster decoded = decoded(account, row);
         return decoded == null ? new VersionedRoster(row.version(), Roster.EMPTY) : decoded;
+    }
+
+    /** Returns the contacts that the account has through its groups, in addition to those of {@link #of}. */
+    SharedContacts sharedOf(BareJid account) {
+        return new SharedContacts(account, groups.of(account));
+    }
+
+    /**
+     * Returns whether a bare JID is subscribed to the presence of an account. It parses no roster, because a login asks this
+     * of all its contacts' rosters, which do not fit into the cache.
+     */
+    boolean isSubscriber(BareJid account, Jid contact) {
+        if (sharedOf(account).contains(contact)) {
+            return true;
+        }
+        Row row = tables.get(TABLE, account.toString());
+        return row != null && RosterCodec.stateOf(row.value(), contact).from();
     }
 
     /** Decodes the row, or returns null if it is unreadable. */

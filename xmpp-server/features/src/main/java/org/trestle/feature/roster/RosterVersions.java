@@ -5,7 +5,27 @@ import org.trestle.xmpp.session.SessionAttribute;
 
 /** Tracks which version of its roster a client has. All methods run on the session's event loop. */
 final class RosterVersions {
+    /** Stands for shared contacts that match no version, so that the client gets the whole roster at its next login. */
+    static final String UNKNOWN_SHARED = "-0";
+
+    /** The {@link SharedContacts#version} that the client has. */
+    private static final SessionAttribute<String> SHARED =
+            SessionAttribute.of("roster-shared", "", text -> text, text -> text);
+
     private RosterVersions() {}
+
+    static String shared(ClientSession session) {
+        return session.get(SHARED);
+    }
+
+    static void setShared(ClientSession session, String version) {
+        session.set(SHARED, version);
+    }
+
+    /** Returns the roster version (RFC 6121 2.6) of what the client has been sent. */
+    static String ofClient(ClientSession session) {
+        return session.get(SessionAttribute.ROSTER_VERSION) + shared(session);
+    }
 
     /** Returns whether the client has requested its roster, which makes it an interested resource (RFC 6121 2.2). */
     static boolean isInterested(ClientSession session) {

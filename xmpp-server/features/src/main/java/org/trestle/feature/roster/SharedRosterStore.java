@@ -18,8 +18,9 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 
 /**
- * Adds the members of shared groups to each other's rosters, and removes them when they leave the group. A separate
- * table records what was added to each roster, so that a removal can restore the user's own roster items. Thread-safe.
+ * Copies the members of shared groups into each other's rosters, and removes the copies. Only a cluster with members of version
+ * 1.0.0 needs them; see {@link SharedContacts}. A separate table records what was added to each roster, so that a removal can
+ * restore the user's own roster items. Thread-safe.
  */
 public final class SharedRosterStore {
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "shared-contacts";

@@ -1,10 +1,12 @@
 package org.trestle.feature.roster;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
@@ -82,12 +84,35 @@ final class SubscriptionRules implements PresenceRules {
 
     @Override
     public boolean isSubscriber(BareJid account, Jid watcher) {
-        return rosters.of(account).roster().contact(watcher.bare()).state().from();
+        return rosters.isSubscriber(account, watcher.bare());
+    }
+
+    @Override
+    public List<BareJid> localSubscribers(BareJid account) {
+        return localContacts(account, SubscriptionState::from);
+    }
+
+    @Override
+    public List<BareJid> localPublishers(BareJid account) {
+        return localContacts(account, SubscriptionState::to);
+    }
+
+    private List<BareJid> localContacts(BareJid account, Predicate<SubscriptionState> isSubscribed) {
+        List<BareJid> stored = new ArrayList<>();
+        for (Contact contact : rosters.of(account).roster().contacts()) {
+            if (isSubscribed.test(contact.state())
+                    && isAccount(contact.jid())
+                    && !contact.jid().equals(account)) {
+                stored.add((BareJid) contact.jid());
+            }
+        }
+        return rosters.sharedOf(account).with(stored);
     }
 
     @Override
     public boolean isInRoster(BareJid account, Jid contact) {
-        return rosters.of(account).roster().contact(contact.bare()).listed();
+        return rosters.sharedOf(account).contains(contact.bare())
+                || rosters.of(account).roster().contact(contact.bare()).listed();
     }
 
     /**
@@ -95,21 +120,22 @@ final class SubscriptionRules implements PresenceRules {
      * subscription requests (3.1.2, 3.1.3).
      */
     @Override
-    public void broadcast(ClientSession session, Presence presence, boolean initial) {
+    public void broadcast(ClientSession session, Presence presence, boolean initial, boolean toAccounts) {
         BareJid account = session.address().bareJid();
         boolean begins = initial && presence.type() == Presence.Type.AVAILABLE;
         for (Contact contact : rosters.of(account).roster().contacts()) {
             SubscriptionState state = contact.state();
-            if (state.from()) {
+            boolean isRouted = toAccounts || !isAccount(contact.jid());
+            if (state.from() && isRouted) {
                 router.route(presence.withTo(contact.jid()), session);
             }
-            if (begins && state.to()) {
+            if (begins && state.to() && isRouted) {
                 probe(session, contact.jid());
             }
             if (begins && state.out() && !isAccount(contact.jid())) {
                 router.route(Presence.of(Presence.Type.SUBSCRIBE, account, contact.jid()), session);
             }
-            if (begins && state.in()) {
+            if (begins && state.in() && !rosters.sharedOf(account).contains(contact.jid())) {
                 SubscriptionStanzaPayload content =
                         contact.request() == null ? SubscriptionStanzaPayload.NOTHING : contact.request();
                 session.deliver(
@@ -159,6 +185,13 @@ final class SubscriptionRules implements PresenceRules {
         if (accounts.isTemporary(account.toString())) {
             refuse(session, stamped, AccountsOnlyIqHandler.REFUSAL);
             return;
+        }
+        boolean asksForMore = sent.type() == Presence.Type.SUBSCRIBE || sent.type() == Presence.Type.SUBSCRIBED;
+        if (asksForMore
+                && other != null
+                && rosters.sharedOf(account).contains(other)
+                && useToken(stamped, other) == null) {
+            return; // The members of a group are subscribed to each other already (RFC 6121 3.1.3).
         }
         AtomicBoolean wasSubscriber = new AtomicBoolean();
         CompletionStage<RosterUpdate> changed = rosters.change(session, other, (ownRoster, contactRoster) -> {
@@ -336,7 +369,8 @@ final class SubscriptionRules implements PresenceRules {
      * resources answer it themselves (RFC 6121 4.3.2).
      */
     private boolean probed(Jid from, BareJid account, @Nullable StanzaSource sender) {
-        Contact contact = rosters.of(account).roster().contact(from.bare());
+        Contact contact =
+                rosters.sharedOf(account).applyTo(rosters.of(account).roster().contact(from.bare()));
         if (contact.state().from()) {
             for (Binding binding : directory.bindings(account.toString())) {
                 if (SessionAvailabilityCodec.isAvailable(binding)) {

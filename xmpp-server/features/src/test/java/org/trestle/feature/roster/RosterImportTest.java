@@ -103,7 +103,8 @@ final class RosterImportTest {
                 tables,
                 RosterLimits.DEFAULT,
                 new RosterMeters(new SimpleMeterRegistry()),
-                jid -> !jid.domain().equals("example.com"));
+                jid -> !jid.domain().equals("example.com"),
+                SharedGroups.NONE);
         List<Integer> accepted = new ArrayList<>();
         for (String domain : List.of("a.one.test", "b.one.test", "two.test", "three.test", "example.com")) {
             int before = shared.of(ALICE).roster().requests();

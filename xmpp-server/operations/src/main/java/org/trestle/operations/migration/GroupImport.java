@@ -28,6 +28,7 @@ final class GroupImport {
     private final RoomImport rooms;
     private final MigrationReport report;
     private final boolean dryRun;
+    private final int maxRosterMembers;
     private final Executor executor = MigrationDependencies.pool(1);
     private final Set<String> importedNames = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
 
@@ -43,6 +44,7 @@ final class GroupImport {
         this.rooms = rooms;
         this.report = report;
         this.dryRun = dryRun;
+        this.maxRosterMembers = Group.maxRosterMembers(services.cluster());
     }
 
     void add(ImportedGroup imported) throws ConsoleException {
@@ -54,14 +56,14 @@ final class GroupImport {
                 || (group != null && (group.directory() != null || !members.containsAll(groups.members(group))))) {
             throw new IllegalArgumentException("a group with other members already has this name");
         }
-        boolean sharedRoster = imported.sharedRoster() && members.size() <= Group.MAX_ROSTER_MEMBERS;
+        boolean sharedRoster = imported.sharedRoster() && members.size() <= maxRosterMembers;
         if (members.size() > Group.MAX_MEMBERS) {
             throw new IllegalArgumentException("a group has at most " + Group.MAX_MEMBERS + " members");
         }
         if (sharedRoster != imported.sharedRoster()) {
             report.skipped(
                     "the shared roster of the group " + name,
-                    "it would have more than " + Group.MAX_ROSTER_MEMBERS + " members");
+                    "it would have more than " + maxRosterMembers + " members");
         }
         Map<BareJid, Affiliation> affiliations = affiliations(imported);
         if (!dryRun) {

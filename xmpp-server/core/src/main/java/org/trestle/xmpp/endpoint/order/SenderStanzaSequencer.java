@@ -246,6 +246,11 @@ public final class SenderStanzaSequencer {
         }
     }
 
+    /** Returns whether {@link #tick} has nothing to do until the sender's next stanza. */
+    public boolean isIdle() {
+        return deferred == null && busKeys.isEmpty() && changes.isEmpty();
+    }
+
     /**
      * Confirms direct deliveries in the background, so that a stanza after a pause finds nothing to wait for. Called
      * about once a second.

@@ -4,6 +4,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 
 /** The routing frames that nodes exchange on the bus. */
@@ -73,4 +74,14 @@ public sealed interface Frame {
      * {@code to}. This frame goes to the nodes that have other connections of the same component.
      */
     record PresenceSeen(boolean available, PresenceSenderIdentity from, Jid to) implements Frame {}
+
+    /**
+     * The broadcast presence of a session, which the receiving node delivers to the subscribers that it serves.
+     *
+     * @param isRepeated whether the node may have this presence already
+     */
+    record Broadcast(String session, boolean isRepeated, Presence presence) implements Frame {}
+
+    /** Asks the node of a session to repeat its {@link Broadcast}. */
+    record BroadcastRequest(String session) implements Frame {}
 }

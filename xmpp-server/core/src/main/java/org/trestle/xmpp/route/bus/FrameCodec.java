@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 
@@ -126,6 +128,20 @@ public final class FrameCodec {
         return out;
     }
 
+    public static ByteBuf encode(ByteBufAllocator allocator, Frame.Broadcast broadcast) {
+        ByteBuf out = allocator.buffer(broadcast.presence().footprint());
+        out.writeByte(FrameType.BROADCAST).writeBoolean(broadcast.isRepeated());
+        StanzaCodec.text(out, broadcast.session());
+        StanzaCodec.write(out, broadcast.presence());
+        return out;
+    }
+
+    public static ByteBuf encode(ByteBufAllocator allocator, Frame.BroadcastRequest request) {
+        ByteBuf out = allocator.buffer(64).writeByte(FrameType.BROADCAST_REQUEST);
+        StanzaCodec.text(out, request.session());
+        return out;
+    }
+
     public static boolean isStanza(ByteBuf in) {
         int kind = FrameType.of(in);
         return kind == FrameType.STANZA || kind == FrameType.TRACKED;
@@ -165,11 +181,22 @@ public final class FrameCodec {
                             kind == FrameType.PRESENCE_AVAILABLE,
                             new PresenceSenderIdentity(Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in)),
                             Jid.of(StanzaCodec.text(in)));
+                case FrameType.BROADCAST -> broadcast(in);
+                case FrameType.BROADCAST_REQUEST -> new Frame.BroadcastRequest(StanzaCodec.text(in));
                 default -> throw new IllegalArgumentException("unknown frame type " + kind);
             };
         } catch (IndexOutOfBoundsException truncated) {
             throw new IllegalArgumentException("the frame is truncated", truncated);
         }
+    }
+
+    private static Frame.Broadcast broadcast(ByteBuf in) {
+        boolean isRepeated = in.readBoolean();
+        String session = StanzaCodec.text(in);
+        if (StanzaCodec.read(in) instanceof Presence presence && presence.from() instanceof FullJid) {
+            return new Frame.Broadcast(session, isRepeated, presence);
+        }
+        throw new IllegalArgumentException("a broadcast frame contains no presence of a session");
     }
 
     private static Frame.RoutedStanza routed(ByteBuf in) {

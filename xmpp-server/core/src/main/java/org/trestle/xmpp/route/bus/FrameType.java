@@ -15,6 +15,10 @@ public final class FrameType {
     static final int CONNECTION_CLOSED = 0x17;
     static final int COMPONENT_DISCONNECTED = 0x18;
 
+    // These routing frames are sent only at feature level 7.
+    static final int BROADCAST = 0x19;
+    static final int BROADCAST_REQUEST = 0x1a;
+
     /** A batch of session replication records. */
     public static final int REPLICATION = 0x20;
 

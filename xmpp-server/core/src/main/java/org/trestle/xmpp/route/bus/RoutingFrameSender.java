@@ -56,6 +56,18 @@ public final class RoutingFrameSender {
         return sent(node, envelope, isForSession ? bus.sendOrQueue(node, frame) : bus.send(node, frame));
     }
 
+    /** Sends a session's broadcast presence to a node, and returns false if the link has no room for it. */
+    public boolean send(NodeId node, Frame.Broadcast broadcast, StanzaSource sender) {
+        Envelope envelope = new Envelope(broadcast.presence(), sender, 0);
+        return admits(node, envelope)
+                && sent(node, envelope, bus.sendOrQueue(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, broadcast)));
+    }
+
+    /** The request may be lost without harm, because it is repeated until the answer arrives. */
+    public void send(NodeId node, Frame.BroadcastRequest request) {
+        bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, request));
+    }
+
     /** Returns whether the link to a node has room for the stanza at the priority of its sender. */
     public boolean admits(NodeId node, Envelope envelope) {
         int size = envelope.stanza().footprint();

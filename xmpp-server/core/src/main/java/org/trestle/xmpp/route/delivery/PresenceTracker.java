@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -40,6 +41,9 @@ import org.trestle.xmpp.session.PresenceSender;
  * available presence (RFC 6121 4.5.4). This is triggered by the sender's removal from the replicated directory, because
  * the sender's own node may have failed.
  *
+ * <p>Only presence that does not follow from a subscription between local accounts is recorded here; see
+ * {@link #setDerivedTracking}.
+ *
  * <p>A component can have connections on several nodes. All of these nodes track the presence delivered to it, so that
  * whichever connection is active when the sender ends gets the unavailable presence.
  */
@@ -58,6 +62,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final ComponentDepartures departures = new ComponentDepartures();
     private final AwaitedConnectors awaited = new AwaitedConnectors();
     private final BooleanSupplier serving;
+    private final ResourceBudget budget;
+    private BiPredicate<Binding, ClientSession> isDerived = (sender, recipient) -> false;
     private BiConsumer<@Nullable Endpoint, Envelope> unavailableSender = (endpoint, presence) -> {};
 
     /** @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself */
@@ -73,12 +79,38 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         this.priorities = dependencies.priorities();
         this.link = link;
         this.meters = meters;
-        this.ledger = new DeliveredPresenceIndex(
-                dependencies.limits().maxTrackedPresences(),
-                new ResourceBudget(
-                        LimitedResource.PRESENCE_TRACKING,
-                        dependencies.limits().memory().presence(),
-                        dependencies.registry()));
+        this.budget = new ResourceBudget(
+                LimitedResource.PRESENCE_TRACKING,
+                dependencies.limits().memory().presence(),
+                dependencies.registry());
+        this.ledger = new DeliveredPresenceIndex(dependencies.limits().maxTrackedPresences(), budget);
+    }
+
+    /** Returns the memory budget for everything that this node remembers about presence. */
+    public ResourceBudget budget() {
+        return budget;
+    }
+
+    /** @param isDerived whether a session learns of a sender's end without an entry here, because of its subscription */
+    public void setDerivedTracking(BiPredicate<Binding, ClientSession> isDerived) {
+        this.isDerived = isDerived;
+    }
+
+    private boolean isDerived(PresenceSenderIdentity from, Endpoint recipient) {
+        Binding sender = from.jid() instanceof FullJid full
+                ? directory.binding(full.bareJid().toString(), full.resource())
+                : null;
+        return sender != null
+                && (from.session().isEmpty() || sender.session().equals(from.session()))
+                && recipient instanceof ClientSession session
+                && isDerived.test(sender, session);
+    }
+
+    /** Forgets a sender whose unavailable presence a session gets because of its subscription. Runs on its event loop. */
+    public void forget(PresenceSenderIdentity from, ClientSession session) {
+        if (ledger.remove(from, watcher(session, session.address()))) {
+            session.management().replication().presenceReceived(false, from.jid(), from.session());
+        }
     }
 
     /** @param unavailableSender delivers a presence to a session, or routes it to a component if the session is null */
@@ -128,7 +160,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 && !from.equals(endpoint.address())
                 && !isFromRemoteUser(from, envelope.priority())) {
             PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
-            if (!track(sender, watcher(endpoint, to), envelope.priority(), payerOf(presence, envelope))) {
+            if (isDerived(sender, endpoint)
+                    || !track(sender, watcher(endpoint, to), envelope.priority(), payerOf(presence, envelope))) {
                 return;
             }
             if (endpoint instanceof ClientSession session) {
@@ -319,8 +352,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         Jid from = Jid.parse(binding.account() + '/' + binding.resource());
         if (from != null) {
-            onSenderEnded(new PresenceSenderIdentity(from, binding.session()));
-            onSenderEnded(new PresenceSenderIdentity(from, ""));
+            Predicate<ClientSession> isNotified = session -> isDerived.test(binding, session);
+            onSenderEnded(new PresenceSenderIdentity(from, binding.session()), isNotified);
+            onSenderEnded(new PresenceSenderIdentity(from, ""), isNotified);
         }
     }
 
@@ -371,13 +405,18 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     private void onSenderEnded(PresenceSenderIdentity from) {
+        onSenderEnded(from, session -> false);
+    }
+
+    private void onSenderEnded(PresenceSenderIdentity from, Predicate<ClientSession> isNotified) {
         for (DeliveredPresenceIndex.Watcher watcher : ledger.removeSender(from)) {
             if (hasPresenceOfSuccessor(from.jid(), watcher)) {
                 continue;
             }
             if (isComponent(watcher.audience())) {
                 announceToComponent(ComponentDepartures.of(from.jid(), watcher.to(), directory.appliedIndex()));
-            } else if (endpoints.get(watcher.audience()) instanceof ClientSession session) {
+            } else if (endpoints.get(watcher.audience()) instanceof ClientSession session
+                    && !isNotified.test(session)) {
                 meters.announced();
                 Presence unavailable = Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to());
                 unavailableSender.accept(session, new Envelope(unavailable, null, 0));

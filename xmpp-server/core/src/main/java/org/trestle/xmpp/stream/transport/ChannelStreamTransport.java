@@ -184,6 +184,11 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     }
 
     @Override
+    public final void watchInput(Runnable inputListener) {
+        input.watch(inputListener);
+    }
+
+    @Override
     public final void reading(boolean on) {
         input.wanted(on);
         if (on && !input.isDraining()) {

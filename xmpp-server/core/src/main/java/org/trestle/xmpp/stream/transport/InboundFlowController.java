@@ -23,6 +23,7 @@ public final class InboundFlowController {
     private final Consumer<Boolean> reading;
     private Mode mode = Mode.USUAL;
     private boolean receivedSinceLastCheck;
+    private Runnable listener = () -> {};
     private int suspensions;
     private boolean wanted = true;
     private boolean draining;
@@ -40,7 +41,15 @@ public final class InboundFlowController {
 
     /** Records that input has arrived. */
     public void markReceived() {
-        receivedSinceLastCheck = true;
+        if (!receivedSinceLastCheck) {
+            receivedSinceLastCheck = true;
+            listener.run();
+        }
+    }
+
+    /** Runs {@code other} for the first input after each {@link #receivedSinceLastCheck}. */
+    public void watch(Runnable other) {
+        listener = other;
     }
 
     /** Whether any input has arrived since the previous call. */

@@ -446,6 +446,11 @@ public final class BoshTransport implements StreamTransport {
     }
 
     @Override
+    public void watchInput(Runnable inputListener) {
+        input.watch(inputListener);
+    }
+
+    @Override
     public void reading(boolean on) {
         input.wanted(on);
         if (on && !input.isDraining()) {

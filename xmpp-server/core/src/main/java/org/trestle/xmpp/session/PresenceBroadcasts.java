@@ -1,0 +1,34 @@
+package org.trestle.xmpp.session;
+
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Presence;
+
+/**
+ * Exchanges broadcast presence between the accounts of this server (RFC 6121 4.2 to 4.5). The route package implements
+ * it. The methods run on the event loop of their session.
+ */
+public interface PresenceBroadcasts {
+    /**
+     * Returns whether all members of the cluster support this exchange. Until they do, presence and probes are routed to
+     * each contact.
+     */
+    boolean isEnabled();
+
+    /** Sends a session's available or unavailable presence to its local subscribers. */
+    void broadcast(ClientSession session, Presence presence);
+
+    /** Sends a session that has become available the presence of its local contacts, now and whenever it changes. */
+    void watch(ClientSession session);
+
+    /** Continues {@link #watch} for a session that has moved here, beginning with the changes that it may have missed. */
+    void watchAfterMove(ClientSession session);
+
+    /** Ends {@link #watch}. */
+    void unwatch(ClientSession session);
+
+    /** Sends an available session the current presence of an account that has become its contact. */
+    void contactAdded(ClientSession session, BareJid contact);
+
+    /** Sends an available session unavailable presence for an account that is no longer its contact. */
+    void contactRemoved(ClientSession session, BareJid contact);
+}
