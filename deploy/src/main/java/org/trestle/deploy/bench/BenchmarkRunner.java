@@ -5,8 +5,12 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 
 /** Runs every workload on every server, one server after another in each round, and writes the results. */
 public final class BenchmarkRunner {
@@ -48,6 +52,97 @@ public final class BenchmarkRunner {
         return results;
     }
 
+    /**
+     * Measures one workload after another. All servers run at the same time and take turns with their samples, so that a
+     * change of the host's speed affects all of them. A workload that is no {@link RepeatedWorkload} is run in full for each
+     * sample.
+     */
+    public <C extends BenchmarkServer> Results interleave(
+            List<C> servers, List<? extends Workload<C>> workloads, int samples) throws IOException {
+        Results results = new Results();
+        results.note(Results.ROUNDS, samples);
+        Set<C> running = new HashSet<>();
+        try {
+            for (Workload<C> workload : workloads) {
+                Map<C, RepeatedWorkload.Series> all = new LinkedHashMap<>();
+                try {
+                    for (C server : servers) {
+                        if (workload.appliesTo(server)) {
+                            out.printf("%s: %s (%s elapsed)%n", workload.title(), server.name(), minutes(elapsed()));
+                            attempt(server, workload, results, () -> all.put(server, begin(server, workload, running)));
+                        }
+                    }
+                    takeTurns(all, workload, samples, results);
+                } finally {
+                    for (RepeatedWorkload.Series series : all.values()) {
+                        series.close();
+                    }
+                }
+            }
+        } finally {
+            for (C server : servers) {
+                server.stop();
+            }
+        }
+        out.printf("all measured after %s%n", minutes(elapsed()));
+        return results;
+    }
+
+    private static <C extends BenchmarkServer> RepeatedWorkload.Series begin(
+            C server, Workload<C> workload, Set<C> running) throws IOException {
+        if (workload instanceof RepeatedWorkload<C> repeated) {
+            prepare(server, workload, running);
+            return repeated.begin(server);
+        }
+        return () -> {
+            prepare(server, workload, running);
+            return workload.run(server);
+        };
+    }
+
+    private static <C extends BenchmarkServer> void prepare(C server, Workload<C> workload, Set<C> running)
+            throws IOException {
+        if (running.add(server) || workload.needsFreshServer(server)) {
+            server.stop();
+            server.start();
+        }
+    }
+
+    private <C extends BenchmarkServer> void takeTurns(
+            Map<C, RepeatedWorkload.Series> all, Workload<C> workload, int samples, Results results) {
+        Map<C, RepeatedWorkload.Series> working = new LinkedHashMap<>(all);
+        for (int sample = 1; sample <= samples; sample++) {
+            out.printf(Locale.ROOT, "sample %d of %d (%s elapsed)%n", sample, samples, minutes(elapsed()));
+            working.entrySet()
+                    .removeIf(each -> !attempt(
+                            each.getKey(),
+                            workload,
+                            results,
+                            () -> report(
+                                    each.getKey(), workload, each.getValue().next(), results)));
+        }
+        working.forEach((server, series) -> attempt(server, workload, results, () -> {
+            List<Workload.SecondaryResult> last = series.finish();
+            results.add(server, workload, last);
+            print(last);
+        }));
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private <C extends BenchmarkServer> boolean attempt(
+            C server, Workload<? super C> workload, Results results, Step step) {
+        try {
+            step.run();
+            return true;
+        } catch (IOException failed) {
+            failed(server, workload, results, failed);
+            return false;
+        }
+    }
+
     private <C extends BenchmarkServer> void round(
             C server, List<? extends Workload<? super C>> workloads, int round, Results results) throws IOException {
         boolean running = false;
@@ -84,17 +179,23 @@ public final class BenchmarkRunner {
     }
 
     private <C extends BenchmarkServer> void measure(C server, Workload<? super C> workload, Results results) {
-        try {
-            Workload.Sample sample = workload.run(server);
-            results.add(server, workload, sample);
-            out.printf(
-                    "  %-44s %8s %s  %s%n",
-                    workload.title(), Results.number(sample.value()), workload.unit(), sample.note());
-            for (Workload.SecondaryResult result : sample.secondary()) {
-                out.printf("  %-44s %8s %s  %s%n", "", Results.number(result.value()), result.unit(), result.note());
-            }
-        } catch (IOException failed) {
-            failed(server, workload, results, failed);
+        attempt(server, workload, results, () -> report(server, workload, workload.run(server), results));
+    }
+
+    private void report(BenchmarkServer server, Workload<?> workload, Workload.Sample sample, Results results) {
+        results.add(server, workload, sample);
+        out.printf(
+                "  %-44s %8s %s  %s%n",
+                workload.title() + ": " + server.name(),
+                Results.number(sample.value()),
+                workload.unit(),
+                sample.note());
+        print(sample.secondary());
+    }
+
+    private void print(List<Workload.SecondaryResult> secondary) {
+        for (Workload.SecondaryResult result : secondary) {
+            out.printf("  %-44s %8s %s  %s%n", "", Results.number(result.value()), result.unit(), result.note());
         }
     }
 

@@ -5,6 +5,8 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The resource usage of processes, as reported in {@code /proc}.
@@ -18,6 +20,7 @@ public record ResourceUsage(long cpuMicros, long memoryBytes) {
     private static final int USER_TIME = 11;
     private static final int SYSTEM_TIME = 12;
     private static final int RESIDENT = 21;
+    private static final Pattern VOLUNTARY_SWITCHES = Pattern.compile("\nvoluntary_ctxt_switches:\\s*(\\d+)");
 
     /** Returns the total usage of the given processes. */
     public static ResourceUsage of(List<Long> processes) throws IOException {
@@ -44,6 +47,28 @@ public record ResourceUsage(long cpuMicros, long memoryBytes) {
             }
         }
         return cpu;
+    }
+
+    /** Returns how often the live threads have waited, and so have had to be woken. */
+    public static long wakeUps(List<Long> processes) throws IOException {
+        long count = 0;
+        for (long process : processes) {
+            try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + process + "/task"))) {
+                for (Path thread : threads) {
+                    count += wakeUps(thread);
+                }
+            }
+        }
+        return count;
+    }
+
+    private static long wakeUps(Path thread) {
+        try {
+            Matcher switches = VOLUNTARY_SWITCHES.matcher(Files.readString(thread.resolve("status")));
+            return switches.find() ? Long.parseLong(switches.group(1)) : 0;
+        } catch (IOException ended) {
+            return 0;
+        }
     }
 
     private static long threadMicros(Path thread, String name) {

@@ -5,6 +5,11 @@ public final class ResultUnits {
     public static final String SATURATED = "saturated, CPU µs/message";
     public static final String LIGHT_CPU = "300 messages/s, CPU µs/message";
     public static final String LIGHT_DELAY = "300 messages/s, p99 delay in ms";
+    public static final String WAKE_UPS = "300 messages/s, wake-ups per message";
+    public static final String MEMORY = "resident memory in MiB";
+    public static final String BRIDGE_MESSAGE = "CPU µs/message to a client";
+    public static final String BRIDGE_REQUEST = "CPU µs/IQ round trip";
+    public static final String ARRIVAL = "CPU ms/user";
     public static final String REFUSED = "stanzas refused in the first two minutes";
     public static final String FIRST_MINUTE = "first minute after a start, CPU per message relative to the steady cost";
     public static final String SECOND_MINUTE =

@@ -118,7 +118,11 @@ public final class Results {
     void add(BenchmarkServer server, Workload<?> workload, Workload.Sample sample) {
         addServer(server.name(), server.version());
         row(workload.title(), workload.unit(), workload.targets()).add(server.name(), sample);
-        for (Workload.SecondaryResult side : sample.secondary()) {
+        add(server, workload, sample.secondary());
+    }
+
+    void add(BenchmarkServer server, Workload<?> workload, List<Workload.SecondaryResult> secondary) {
+        for (Workload.SecondaryResult side : secondary) {
             row(workload.title(), side.unit(), side.targets())
                     .add(server.name(), new Workload.Sample(side.value(), side.note()));
         }

@@ -22,6 +22,11 @@ public interface Workload<C extends BenchmarkServer> {
         return false;
     }
 
+    /** Like {@link #needsFreshServer()}, for one server. Interleaved samples then restart that server each time. */
+    default boolean needsFreshServer(C server) {
+        return needsFreshServer();
+    }
+
     /** Returns whether the workload applies to this server. */
     default boolean appliesTo(C server) {
         return true;

@@ -11,14 +11,18 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
-/** A component (XEP-0114) that stands in for a conference focus. It answers each IQ with the IQ's sequence number. */
+/** A component (XEP-0114) that stands in for a conference focus. It answers each request with its sequence number. */
 public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
     private final LoadGenerator generator;
     private final String domain;
     private final String secret;
     private final ElementFramer framer = new ElementFramer();
+    private @Nullable ChannelHandlerContext connection;
+    private boolean flushScheduled;
     private boolean accepted;
 
     private FocusComponent(LoadGenerator generator, String domain, String secret) {
@@ -29,8 +33,15 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Connects the focus as the server's first component, and returns its JID. */
     public static String connect(LoadGenerator generator, XmppBenchmarkServer server) throws IOException {
-        FocusComponent focus = new FocusComponent(generator, server.component(1), server.secret(1));
-        ChannelFuture opened = generator.connect(server.components(), new InetSocketAddress("127.0.0.1", 0));
+        return connect(generator, server, 1, server.components()).jid();
+    }
+
+    /** Connects as component 1 or 2 of a server, at one of its nodes or at a connector. */
+    public static FocusComponent connect(
+            LoadGenerator generator, XmppBenchmarkServer server, int number, InetSocketAddress address)
+            throws IOException {
+        FocusComponent focus = new FocusComponent(generator, server.component(number), server.secret(number));
+        ChannelFuture opened = generator.connect(address, new InetSocketAddress("127.0.0.1", 0));
         opened.addListener(done -> {
             if (done.isSuccess()) {
                 opened.channel().pipeline().addLast(focus);
@@ -39,11 +50,29 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
             }
         });
         generator.awaitCondition(() -> focus.accepted, "the handshake of the focus");
-        return "focus@" + focus.domain;
+        return focus;
+    }
+
+    public String jid() {
+        return "focus@" + domain;
+    }
+
+    /** Sends a stanza together with the others of this iteration of the event loop. Runs on that loop. */
+    public void send(String stanza) {
+        ChannelHandlerContext context = Objects.requireNonNull(connection);
+        write(context, stanza);
+        if (!flushScheduled) {
+            flushScheduled = true;
+            context.executor().execute(() -> {
+                flushScheduled = false;
+                context.flush();
+            });
+        }
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
+        connection = context;
         write(
                 context,
                 "<?xml version='1.0'?><stream:stream xmlns='jabber:component:accept'"

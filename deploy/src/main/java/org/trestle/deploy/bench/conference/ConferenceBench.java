@@ -27,17 +27,20 @@ public final class ConferenceBench {
             covers {seconds} s, and Trestle warmed up for {warm-up} s before the meetings and {chat-warm-up} s before the chat. \
             One fsync took {fsync} ms.""", """
               --servers LIST     servers, separated by commas: trestle, prosody, ejabberd, ejabberd-cluster (default all)
-              --only LIST        workloads: meetings, chat, rooms, storm, fast-storm, scale, and growth, which repeats the
+              --only LIST        workloads: meetings, chat, bridge, office, rooms, storm, fast-storm, scale, and growth, which repeats the
                                  selected meetings and chat on Trestle with ten times the rooms and clients (default all)
               --no-archives      archive no messages; --archives, the default, archives them on all servers
               --baseline DIR     also measure three nodes of the distribution in DIR, such as an earlier release
               --baseline-name N  the heading of that column (default Baseline)
+              --samples N        samples of each workload, for which the servers take turns (default 1)
               --seconds N        duration of each measurement (default 30)
               --warm-up N        Trestle's warm-up in seconds; at least 120 also measures the first two minutes (default 240)
               --minute N         the length of those minutes in seconds, for trials (default 60)
               --accounts N       accounts that the clients share (default 1000)
               --meetings N       rooms of five participants (default 200)
               --chat-clients N   clients that chat (default 1000)
+              --bridge-clients N clients of the call bridge (default 500)
+              --department N     users who are each other's contacts in the office; it must divide --accounts (default 250)
               --storm-sessions N sessions whose node is killed (default 10000)
               --idle-clients N   idle clients (default as many as the descriptor limit allows, at most 100000)
               --rooms N          rooms that the idle clients create (default 20000)
@@ -53,14 +56,24 @@ public final class ConferenceBench {
 
     public static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
         ConferenceOptions options = ConferenceOptions.parse(arguments);
+        int accounts = arguments.number("--accounts", XmppBenchmarkServer.USERS, 1);
+        int department = arguments.number("--department", 250, 2);
+        if (options.runs("office") && accounts % department != 0) {
+            throw new IllegalArgumentException("--accounts must be a multiple of --department");
+        }
+        // Only the office has contacts. The other workloads send no broadcast presence, and fetch no roster.
         ServerSettings settings = new ServerSettings(
                 false,
                 options.archives() ? ServerSettings.Archives.DEFAULT_STORE : ServerSettings.Archives.OFF,
                 0,
-                arguments.number("--accounts", XmppBenchmarkServer.USERS, 1));
+                accounts,
+                options.runs("office") ? department : 0);
         List<XmppBenchmarkServer> servers = new ArrayList<>();
         String baseline = arguments.text("--baseline", "");
         String baselineName = arguments.text("--baseline-name", "Baseline");
+        if (!baseline.isEmpty() && options.samples() > 1) {
+            throw new IllegalArgumentException("--baseline needs --samples 1, because both builds use the same ports");
+        }
         if (!baseline.isEmpty()) {
             servers.add(new TrestleXmppServer(
                     baselineName, Path.of(baseline).toAbsolutePath(), scratch.resolve("baseline"), 3, true, settings));
@@ -87,6 +100,12 @@ public final class ConferenceBench {
         if (options.runs("chat")) {
             workloads.add(new ChatWorkload(options));
         }
+        if (options.runs("bridge")) {
+            workloads.add(new BridgeWorkload(options));
+        }
+        if (options.runs("office")) {
+            workloads.add(new OfficeWorkload(options));
+        }
         if (options.runs("rooms")) {
             workloads.add(new RoomCreationWorkload(options.meetings() * SimulatedMeeting.PARTICIPANTS));
         }
@@ -101,7 +120,14 @@ public final class ConferenceBench {
             workloads.add(
                     new ClientAndRoomMemoryWorkload(options.idleClients(), options.rooms(), options.scaleServers()));
         }
-        Results results = new BenchmarkRunner(System.out).run(servers, workloads, 1);
+        BenchmarkRunner runner = new BenchmarkRunner(System.out);
+        Results results = options.samples() == 1
+                ? runner.run(servers, workloads, 1)
+                : runner.interleave(servers, workloads, options.samples());
+        ServerSettings settings = servers.get(0).settings();
+        results.note("accounts", String.format(Locale.ROOT, "%,d", settings.users()));
+        results.note("department", settings.department());
+        results.note("bridge-clients", options.bridgeClients());
         results.note("archives", options.archives() ? "on" : "off");
         results.note("meetings", options.meetings());
         results.note("chat-clients", String.format(Locale.ROOT, "%,d", options.chatClients()));

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.PerformanceTarget;
+import org.trestle.deploy.bench.RepeatedWorkload;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ResultUnits;
-import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.TrafficDriver;
@@ -20,13 +20,13 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
  * The base class of the chat and meeting workloads. It measures a server at a low message rate and at saturation. For
  * Trestle, it can then measure again with ten times as many chats or meetings.
  */
-abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
+abstract class LoadLevelSweepWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
     private static final int LIGHT_RATE = 300;
     private static final int GROWTH_FACTOR = 10;
     private static final int SETTLE_SECONDS = 2;
 
-    private static final double SATURATED_TARGET = 0.2;
-    private static final double LIGHT_TARGET = 1.0;
+    private static final double SATURATED_TARGET = 0.25;
+    private static final double LIGHT_TARGET = 0.7;
     private static final double SECOND_MINUTE_TARGET = 1.25;
     private static final double GROWTH_TARGET = 1.3;
 
@@ -66,39 +66,84 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     @Override
-    public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (LoadGenerator generator = new LoadGenerator()) {
+    public Series begin(XmppBenchmarkServer server) throws IOException {
+        LoadGenerator generator = new LoadGenerator();
+        try {
+            return new Sweep(generator, server);
+        } catch (IOException failed) {
+            generator.close();
+            throw failed;
+        }
+    }
+
+    /** The conversations on one server. */
+    private final class Sweep implements Series {
+        private final LoadGenerator generator;
+        private final XmppBenchmarkServer server;
+        private final List<? extends ClosedLoopTrafficSource> original;
+        private final TrafficDriver driver;
+        private final List<TrafficMeasurement> minutes;
+        private final int refused;
+        private final List<Double> saturatedMicros = new ArrayList<>();
+
+        Sweep(LoadGenerator generator, XmppBenchmarkServer server) throws IOException {
+            this.generator = generator;
+            this.server = server;
             generator.retryRefusedStanzas(true);
-            List<? extends ClosedLoopTrafficSource> original = open(generator, server, 0, conversations);
-            TrafficDriver driver = new TrafficDriver(generator, server.processes());
+            original = open(generator, server, 0, conversations);
+            driver = new TrafficDriver(generator, server.processes());
             driver.add(original);
             driver.saturate(conversations);
-            List<TrafficMeasurement> minutes =
-                    warmUp(generator, driver, server.warmUp(warmUpSeconds).toSeconds());
+            minutes = warmUp(generator, driver, server.warmUp(warmUpSeconds).toSeconds());
             driver.drain();
-            int refused = generator.refusals();
+            refused = generator.refusals();
             generator.retryRefusedStanzas(false);
+        }
 
-            List<SecondaryResult> results = new ArrayList<>();
-            measureLightLoad(generator, driver, results);
-            TrafficMeasurement saturated = measureSaturated(generator, driver);
+        private boolean isMeasuredBuild() {
+            return server.name().equals(TrestleXmppServer.THREE_NODES);
+        }
+
+        @Override
+        public Sample next() throws IOException {
+            List<SecondaryResult> results = measureLightLoad(generator, driver, server);
+            driver.saturate(conversations);
+            settle(generator);
+            long[][] threadsBefore = ThreadCosts.cpuMicros(server.processes());
+            TrafficMeasurement saturated = driver.measure(options.seconds());
+            long[][] threadsAfter = ThreadCosts.cpuMicros(server.processes());
             double memoryMiB = ResourceUsage.of(server.processes()).memoryBytes() / 1048576.0;
-            results.add(new SecondaryResult("resident memory in MiB", memoryMiB, List.of()));
-            double steadyMicros = saturated.microsPerMessage();
-            if (server instanceof TrestleXmppServer cluster && server.name().equals(TrestleXmppServer.THREE_NODES)) {
-                driver.saturate(conversations);
-                results.addAll(ThreadCosts.measure(driver, server.processes(), options.seconds()));
-                driver.drain();
+            driver.drain();
+            results.add(new SecondaryResult(ResultUnits.MEMORY, memoryMiB, List.of()));
+            if (isMeasuredBuild()) {
+                results.addAll(ThreadCosts.between(threadsBefore, threadsAfter, saturated.messages()));
+            }
+            saturatedMicros.add(saturated.microsPerMessage());
+            String refusals = refused == 0 ? "" : "; " + refused + " stanzas refused during the warm-up";
+            return new Sample(saturated.microsPerMessage(), saturated.describe() + refusals, results);
+        }
+
+        @Override
+        public List<SecondaryResult> finish() throws IOException {
+            List<SecondaryResult> results = new ArrayList<>();
+            double steadyMicros = saturatedMicros.stream().sorted().toList().get(saturatedMicros.size() / 2);
+            if (server instanceof TrestleXmppServer cluster && isMeasuredBuild()) {
                 results.addAll(measureStorage(generator, driver, cluster));
                 if (options.runs("growth")) {
-                    TrafficMeasurement grown = measureGrown(generator, driver, server);
+                    List<TrafficMeasurement> grown = measureGrown(generator, driver, server, saturatedMicros.size());
                     // The JIT compilers have gone on working meanwhile. Measure the original size again, so that their
                     // progress does not hide the cost of the growth.
                     TrafficDriver again = new TrafficDriver(generator, server.processes());
                     again.add(original);
+                    again.saturate(conversations);
+                    settle(generator);
                     steadyMicros = Math.min(
-                            steadyMicros, measureSaturated(generator, again).microsPerMessage());
-                    results.add(ratio(ResultUnits.GROWTH, grown, steadyMicros, ConferenceBench.atMost(GROWTH_TARGET)));
+                            steadyMicros, again.measure(options.seconds()).microsPerMessage());
+                    again.drain();
+                    for (TrafficMeasurement each : grown) {
+                        results.add(
+                                ratio(ResultUnits.GROWTH, each, steadyMicros, ConferenceBench.atMost(GROWTH_TARGET)));
+                    }
                 }
             }
             if (!minutes.isEmpty()) {
@@ -111,8 +156,12 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
                         ConferenceBench.atMost(SECOND_MINUTE_TARGET)));
             }
             generator.endSessions();
-            String refusals = refused == 0 ? "" : "; " + refused + " stanzas refused during the warm-up";
-            return new Sample(saturated.microsPerMessage(), saturated.describe() + refusals, results);
+            return results;
+        }
+
+        @Override
+        public void close() {
+            generator.close();
         }
     }
 
@@ -133,25 +182,32 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     /** Measures ten times as many conversations with as many messages in flight, and then ends the added sessions. */
-    private TrafficMeasurement measureGrown(LoadGenerator generator, TrafficDriver driver, XmppBenchmarkServer server)
-            throws IOException {
+    private List<TrafficMeasurement> measureGrown(
+            LoadGenerator generator, TrafficDriver driver, XmppBenchmarkServer server, int samples) throws IOException {
         int originalClients = generator.clientCount();
         generator.retryRefusedStanzas(true);
         driver.add(open(generator, server, conversations, (GROWTH_FACTOR - 1) * conversations));
         generator.retryRefusedStanzas(false);
         driver.saturate(conversations);
         generator.pause(Duration.ofSeconds(Math.min(warmUpSeconds, options.seconds())));
-        TrafficMeasurement grown = measureSaturated(generator, driver);
+        List<TrafficMeasurement> grown = new ArrayList<>();
+        while (grown.size() < samples) {
+            grown.add(driver.measure(options.seconds()));
+        }
+        driver.drain();
         generator.endSessionsFrom(originalClients);
         return grown;
     }
 
-    private void measureLightLoad(LoadGenerator generator, TrafficDriver driver, List<SecondaryResult> results)
-            throws IOException {
+    private List<SecondaryResult> measureLightLoad(
+            LoadGenerator generator, TrafficDriver driver, XmppBenchmarkServer server) throws IOException {
         driver.pace(LIGHT_RATE);
-        generator.pause(Duration.ofSeconds(Math.min(SETTLE_SECONDS, options.seconds())));
+        settle(generator);
+        long wakeUpsBefore = ResourceUsage.wakeUps(server.processes());
         TrafficMeasurement light = driver.measure(options.seconds());
+        double wakeUps = ResourceUsage.wakeUps(server.processes()) - wakeUpsBefore;
         driver.drain();
+        List<SecondaryResult> results = new ArrayList<>();
         results.add(new SecondaryResult(
                 ResultUnits.LIGHT_CPU,
                 light.microsPerMessage(),
@@ -162,14 +218,12 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
                 light.p99Millis(),
                 String.format(Locale.ROOT, "median %.1f ms", light.medianMillis()),
                 List.of()));
+        results.add(new SecondaryResult(ResultUnits.WAKE_UPS, wakeUps / light.messages(), List.of()));
+        return results;
     }
 
-    private TrafficMeasurement measureSaturated(LoadGenerator generator, TrafficDriver driver) throws IOException {
-        driver.saturate(conversations);
+    private void settle(LoadGenerator generator) throws IOException {
         generator.pause(Duration.ofSeconds(Math.min(SETTLE_SECONDS, options.seconds())));
-        TrafficMeasurement saturated = driver.measure(options.seconds());
-        driver.drain();
-        return saturated;
     }
 
     private static SecondaryResult ratio(

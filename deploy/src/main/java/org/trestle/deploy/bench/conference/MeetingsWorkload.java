@@ -1,7 +1,9 @@
 package org.trestle.deploy.bench.conference;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -23,8 +25,8 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
     private static final int MAX_WRITTEN_BYTES = 1000;
 
     private final int seconds;
+    private final Map<XmppBenchmarkServer, List<SimulatedMeeting>> firstMeetings = new HashMap<>();
     private String focus = "";
-    private List<SimulatedMeeting> firstMeetings = List.of();
 
     MeetingsWorkload(ConferenceOptions options) {
         super(options, options.meetings(), options.warmUpSeconds());
@@ -57,7 +59,7 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
                 .toList());
         generator.forEach(count, PARALLEL_OPENINGS, i -> meetings.get(i).open(), "the opening of the meetings");
         if (first == 0) {
-            firstMeetings = meetings;
+            firstMeetings.put(server, meetings);
         }
         return meetings;
     }
@@ -69,15 +71,16 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
         if (cluster.settings().archives() == ServerSettings.Archives.OFF) {
             return List.of();
         }
-        generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(true)));
+        List<SimulatedMeeting> meetings = firstMeetings.getOrDefault(cluster, List.of());
+        generator.run(() -> meetings.forEach(meeting -> meeting.sendOnlyMessages(true)));
         OptionalLong before = BlockDevice.writtenBytes(cluster.directory());
-        driver.saturate(firstMeetings.size());
+        driver.saturate(meetings.size());
         // SQLite's commits and the snapshots write in bursts, up to 15 s apart, so this measurement is longer than the
         // others.
         TrafficMeasurement measured = driver.measure(5 * seconds);
         driver.drain();
         OptionalLong after = BlockDevice.writtenBytes(cluster.directory());
-        generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(false)));
+        generator.run(() -> meetings.forEach(meeting -> meeting.sendOnlyMessages(false)));
         return before.isEmpty() || after.isEmpty()
                 ? List.of()
                 : List.of(new SecondaryResult(

@@ -12,6 +12,7 @@ import org.trestle.deploy.bench.client.DeliveryOrderVerifier;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.ResumableClient;
+import org.trestle.deploy.bench.server.EjabberdCluster;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
@@ -20,7 +21,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
  * other servers do not replicate sessions, so their result is the time to log in the same number of clients.
  */
 public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
-    private static final double TARGET = 0.5;
+    private static final double TARGET = 0.7;
     private static final int SENDERS = 20;
     private static final int MESSAGES_PER_SESSION = 3;
 
@@ -49,6 +50,12 @@ public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServe
         return fast;
     }
 
+    /** The nodes that survive the storm have never seen one, as is usual. */
+    @Override
+    public boolean needsFreshServer(XmppBenchmarkServer server) {
+        return true;
+    }
+
     @Override
     public String unit() {
         return ResultUnits.STORM;
@@ -61,7 +68,7 @@ public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServe
 
     @Override
     public List<PerformanceTarget> targets() {
-        return ConferenceBench.relativeToPeers(TARGET);
+        return List.of(PerformanceTarget.ofBest(TrestleXmppServer.THREE_NODES, TARGET, EjabberdCluster.NAME));
     }
 
     @Override

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload.SecondaryResult;
-import org.trestle.deploy.bench.client.TrafficDriver;
 
 /** Measures the CPU time per message of the threads that a node has only once, and that therefore limit a cluster. */
 final class ThreadCosts {
@@ -21,15 +20,12 @@ final class ThreadCosts {
 
     private ThreadCosts() {}
 
-    /** Measures the running load. Each result is that of the node on which the thread is busiest. */
-    static List<SecondaryResult> measure(TrafficDriver driver, List<Long> nodes, int seconds) throws IOException {
-        long[][] before = cpuMicros(nodes);
-        long messages = driver.measure(seconds).messages();
-        long[][] after = cpuMicros(nodes);
+    /** Compares two readings of {@link #cpuMicros}. Each result is that of the node on which the thread is busiest. */
+    static List<SecondaryResult> between(long[][] before, long[][] after, long messages) {
         List<SecondaryResult> results = new ArrayList<>();
         for (int thread = 0; thread < THREADS.size(); thread++) {
             long busiest = 0;
-            for (int node = 0; node < nodes.size(); node++) {
+            for (int node = 0; node < before[thread].length; node++) {
                 busiest = Math.max(busiest, after[thread][node] - before[thread][node]);
             }
             double micros = (double) busiest / messages;
@@ -42,7 +38,7 @@ final class ThreadCosts {
         return results;
     }
 
-    private static long[][] cpuMicros(List<Long> nodes) throws IOException {
+    static long[][] cpuMicros(List<Long> nodes) throws IOException {
         long[][] micros = new long[THREADS.size()][nodes.size()];
         for (int thread = 0; thread < THREADS.size(); thread++) {
             for (int node = 0; node < nodes.size(); node++) {

@@ -9,13 +9,16 @@ import java.util.stream.IntStream;
 /** Three nodes of ejabberd, which share their Mnesia tables. A session or a room exists on only one of them. */
 public final class EjabberdCluster implements XmppBenchmarkServer {
     public static final String NAME = "ejabberd, three nodes";
+    /** The cluster's addresses follow that of a single ejabberd, so that both can run at the same time. */
+    static final int FIRST_NODE = 1;
+
     private static final int NODES = 3;
 
     private final List<EjabberdServer> nodes;
     private final EjabberdServer first;
 
     public EjabberdCluster(Path directory, ServerSettings settings) {
-        nodes = IntStream.range(0, NODES)
+        nodes = IntStream.range(FIRST_NODE, FIRST_NODE + NODES)
                 .mapToObj(node -> new EjabberdServer(directory.resolve("node" + node), settings, node))
                 .toList();
         first = nodes.get(0);

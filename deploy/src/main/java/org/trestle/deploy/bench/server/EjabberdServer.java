@@ -29,7 +29,7 @@ public final class EjabberdServer extends PeerXmppServer {
         this(directory, settings, 0);
     }
 
-    /** @param node the number of this node in its cluster; every node except 0 joins node 0, which must be running */
+    /** @param node the number of this node's address; a node above {@link EjabberdCluster#FIRST_NODE} joins that running node */
     EjabberdServer(Path directory, ServerSettings settings, int node) {
         super("ejabberd", new Ports(CLIENTS, COMPONENTS, WEB), directory, settings, settings.host(node));
         this.node = node;
@@ -163,7 +163,8 @@ public final class EjabberdServer extends PeerXmppServer {
                 "-s",
                 "ejabberd",
                 "-eval",
-                (node == 0 ? createAccounts() : joinCluster()) + reportReadiness(),
+                (node <= EjabberdCluster.FIRST_NODE ? createAccounts() + createDepartments() : joinCluster())
+                        + reportReadiness(),
                 "+K",
                 "true",
                 "+P",
@@ -193,9 +194,21 @@ public final class EjabberdServer extends PeerXmppServer {
                 """, settings.domain(), PASSWORD, names);
     }
 
+    /** Returns an Erlang expression that stores the colleagues of each account as its roster. */
+    private String createDepartments() {
+        return settings.department() == 0
+                ? ""
+                : String.format(Locale.ROOT, """
+                        User = fun(I) -> <<"u", (integer_to_binary(I))/binary>> end,
+                        [ok = mnesia:dirty_write({roster, {User(I), Host, {User(J), Host, <<>>}}, {User(I), Host},
+                            {User(J), Host, <<>>}, <<>>, both, none, [<<"Department">>], <<>>, []})
+                          || I <- lists:seq(0, %1$d - 1), J <- lists:seq(I - I rem %2$d, I - I rem %2$d + %2$d - 1), I /= J],
+                        """, settings.users(), settings.department());
+    }
+
     /** Returns the Erlang expression behind {@code ejabberdctl join_cluster}, which replicates the Mnesia tables here. */
     private String joinCluster() {
-        return "ok = ejabberd_cluster:join('bench@" + settings.host(0) + "'),\n";
+        return "ok = ejabberd_cluster:join('bench@" + settings.host(EjabberdCluster.FIRST_NODE) + "'),\n";
     }
 
     /** Returns an Erlang expression that opens a TCP port, which tells the benchmark that the server is ready. */

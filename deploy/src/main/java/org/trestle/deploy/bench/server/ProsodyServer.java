@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
@@ -35,7 +36,20 @@ public final class ProsodyServer extends PeerXmppServer {
         }
         Path rosters = Files.createDirectories(accounts.resolveSibling("roster"));
         for (int i = 0; settings.singleAddress() && i < RosterBenchmarkAccounts.COUNT; i++) {
-            Files.writeString(rosters.resolve(RosterBenchmarkAccounts.name(i) + ".dat"), roster(i));
+            Files.writeString(
+                    rosters.resolve(RosterBenchmarkAccounts.name(i) + ".dat"),
+                    roster(
+                            RosterBenchmarkAccounts.of(i).stream()
+                                    .map(RosterBenchmarkAccounts::jid)
+                                    .toList(),
+                            ""));
+        }
+        for (int i = 0; settings.department() > 0 && i < settings.users(); i++) {
+            String self = "u" + i + "@" + settings.domain();
+            List<String> colleagues = settings.departmentOf(i).stream()
+                    .filter(jid -> !jid.equals(self))
+                    .toList();
+            Files.writeString(rosters.resolve("u" + i + ".dat"), roster(colleagues, "[\"Department\"] = true;"));
         }
         Path config = directory.resolve("prosody.cfg.lua");
         Files.writeString(
@@ -129,12 +143,12 @@ public final class ProsodyServer extends PeerXmppServer {
         }
     }
 
-    private static String roster(int number) {
+    private static String roster(List<String> contacts, String groups) {
         StringBuilder text = new StringBuilder("return {\n\t[false] = { [\"version\"] = 1; [\"pending\"] = {}; };\n");
-        for (int contact : RosterBenchmarkAccounts.of(number)) {
+        for (String contact : contacts) {
             text.append("\t[\"")
-                    .append(RosterBenchmarkAccounts.jid(contact))
-                    .append("\"] = { [\"subscription\"] = \"both\"; [\"groups\"] = {}; };\n");
+                    .append(contact)
+                    .append("\"] = { [\"subscription\"] = \"both\"; [\"groups\"] = {" + groups + "}; };\n");
         }
         return text.append("};\n").toString();
     }

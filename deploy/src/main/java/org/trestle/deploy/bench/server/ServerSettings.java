@@ -11,9 +11,10 @@ import java.util.stream.Stream;
  *     also has the accounts with rosters ({@link RosterBenchmarkAccounts}).
  * @param archives whether and where the server archives messages between accounts (XEP-0313)
  * @param site 1 or 2 for the two servers that federate with each other, or 0 for a server without federation
- * @param users the number of accounts without rosters
+ * @param users the number of the accounts u0, u1 and so on
+ * @param department how many consecutive ones of these accounts are each other's contacts, or 0 if they have none
  */
-public record ServerSettings(boolean singleAddress, Archives archives, int site, int users) {
+public record ServerSettings(boolean singleAddress, Archives archives, int site, int users, int department) {
     /** The store for archived messages. Trestle's default store is SQLite. */
     public enum Archives {
         OFF,
@@ -26,6 +27,18 @@ public record ServerSettings(boolean singleAddress, Archives archives, int site,
 
     public ServerSettings(boolean singleAddress, Archives archives, int site) {
         this(singleAddress, archives, site, XmppBenchmarkServer.USERS);
+    }
+
+    public ServerSettings(boolean singleAddress, Archives archives, int site, int users) {
+        this(singleAddress, archives, site, users, 0);
+    }
+
+    /** Returns the bare JIDs of the department of an account, including its own. */
+    List<String> departmentOf(int user) {
+        int first = user - user % department;
+        return IntStream.range(first, first + department)
+                .mapToObj(i -> "u" + i + "@" + domain())
+                .toList();
     }
 
     boolean federates() {

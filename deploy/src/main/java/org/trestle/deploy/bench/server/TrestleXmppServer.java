@@ -26,6 +26,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     public static final String TWO_NODES = "Trestle, two nodes";
     public static final String THREE_NODES = "Trestle, three nodes";
 
+    /** Where a connector accepts components by default. */
+    public static final InetSocketAddress CONNECTOR = new InetSocketAddress("127.0.0.1", 5347);
+
     private static final int CLIENTS = 25222;
     private static final int COMPONENTS = 25223;
     private static final int WEB = 25443;
@@ -142,6 +145,12 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         Path csv = directory.resolve("users.csv");
         Files.writeString(csv, users);
         runCommand(0, "", "user", "import", csv.toString());
+        for (int first = 0; settings.department() > 0 && first < settings.users(); first += settings.department()) {
+            runCommand(0, "", "group", "add", "Department " + first);
+            List<String> words = new ArrayList<>(List.of("group", "member", "add", "Department " + first));
+            words.addAll(settings.departmentOf(first));
+            runCommand(0, "", words.toArray(String[]::new));
+        }
         for (int i = 1; i <= 2; i++) {
             runCommand(0, SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
         }
@@ -262,6 +271,20 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     public Path distribution() {
         return distribution;
+    }
+
+    /** Starts a connector for a component, and waits until it listens at {@link #CONNECTOR}. The caller stops it. */
+    public ServerProcess startConnector(int component) throws IOException {
+        Path home = ServerProcess.recreateDirectory(directory.resolve("connector"));
+        String config = home.resolve("connector.conf").toString();
+        console("connector", "init", "bridge" + component, "--output", config);
+        ServerProcess connector = new ServerProcess();
+        connector.start(
+                new ProcessBuilder(distribution.resolve("bin/trestle").toString(), "connector", "--config", config)
+                        .directory(home.toFile()),
+                home.resolve("log"));
+        connector.awaitPort(CONNECTOR);
+        return connector;
     }
 
     /** Sends SIGKILL to the first node, which created the cluster and is therefore normally its leader. */
