@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -106,12 +107,13 @@ final class AtomixLog implements ReplicatedLog {
         Path path = settings.directory().path();
         PeerTransport compatible = new SuspendableTransport(settings.transport(), this::hasDiverged);
         PeerTransport control = compatible.control();
+        PeerTransport entries = Objects.requireNonNullElse(compatible.logPlane(), control);
         backoff = new ElectionBackoff(settings.tuning());
         clock = new QuorumContactTracker();
         replica = new DeduplicatingStateMachine(settings.stateMachine(), applied, options.halt(), this::changed);
         Predicate<MemberId> abandoned = member -> settings.transport().hasExited(MemberIds.node(member));
         LeaderLossDetector loss = new LeaderLossDetector(timers, clock, this::elect, abandoned, settings.tuning());
-        link = new RaftMessageSender(control, timers, backoff, clock, loss);
+        link = new RaftMessageSender(control, entries, timers, backoff, clock, loss);
         LongSupplier usable = options.usableSpace();
         space = new DiskSpaceGuard(
                 path,
@@ -127,7 +129,7 @@ final class AtomixLog implements ReplicatedLog {
                 settings.tuning().election(), () -> topology.rank(self) == MemberTopology.LeaderRank.WITNESS);
         raft = RaftContextFactory.context(
                 settings, self, new RaftProtocolAdapter(this::send), type, topology, this::committed, this::applying);
-        commitNotifier = new CommitNotifier(raft, control, timers);
+        commitNotifier = new CommitNotifier(raft, entries, timers);
         LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
                 raft, control, timers, link, clock, settings.tuning(), settings.stateMachine()::isIdle);
         maintenance = RaftRolePeriodicTasks.of(

@@ -3,7 +3,12 @@ package org.trestle.cluster.raft;
 import io.atomix.storage.StorageException;
 import io.atomix.storage.journal.JournalSegment;
 import io.atomix.storage.journal.SegmentedJournal;
+import io.atomix.storage.journal.SegmentedJournalWriter;
 import java.io.IOException;
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.disk.DurableFiles;
@@ -16,6 +21,15 @@ import org.trestle.cluster.disk.DurableFiles;
 final class LogFlusher {
     private static final Logger LOG = LoggerFactory.getLogger(LogFlusher.class);
 
+    private static final int FILL_BYTES = 256 << 10;
+    private static final int SMALL_FLUSH_BYTES = 16 << 10;
+
+    /** After a larger write, Linux keeps one large page, all of which each later entry would make dirty. */
+    private static final int PAGE_BYTES = 4 << 10;
+
+    private final Field segmentWriter = CachingRaftLog.field(SegmentedJournalWriter.class, "currentWriter");
+    private final Field channel = CachingRaftLog.field(segmentWriter.getType(), "channel");
+    private final ByteBuffer zeros = ByteBuffer.allocate(PAGE_BYTES);
     private final SegmentedJournal<?> journal;
     private final ProcessHalter halt;
 
@@ -26,8 +40,11 @@ final class LogFlusher {
     private boolean written = true;
 
     private long syncedSegment;
+    private @Nullable FileChannel segment;
+    private long flushedEnd;
+    private long filledEnd;
 
-    LogFlusher(SegmentedJournal<?> journal, ProcessHalter halt) {
+    LogFlusher(SegmentedJournal<?> journal, ProcessHalter halt) throws NoSuchFieldException {
         this.journal = journal;
         this.halt = halt;
     }
@@ -42,7 +59,7 @@ final class LogFlusher {
             return;
         }
         try {
-            journal.writer().flush();
+            flushSegment();
             long newest = newestSegment();
             if (newest != syncedSegment) {
                 DurableFiles.force(journal.directory().toPath());
@@ -54,6 +71,39 @@ final class LogFlusher {
             halt.halt("the log cannot be written: " + failure);
             throw new StorageException(failure);
         }
+    }
+
+    /**
+     * Flushes the data of the current segment, and keeps zeros written ahead of it. A segment is a sparse file, in which a write to
+     * a new block also changes metadata, and costs a second write to the disk.
+     */
+    private void flushSegment() throws IOException {
+        FileChannel current;
+        try {
+            current = (FileChannel) channel.get(segmentWriter.get(journal.writer()));
+        } catch (IllegalAccessException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+        if (!current.isOpen()) {
+            return;
+        }
+        long end = current.position();
+        if (current != segment) {
+            segment = current;
+            flushedEnd = end;
+            filledEnd = end;
+        }
+        // Large flushes share the cost of the metadata, and zeros would double their writes.
+        if (end - flushedEnd < SMALL_FLUSH_BYTES && filledEnd < end + SMALL_FLUSH_BYTES) {
+            filledEnd = Math.max(end, filledEnd);
+            long limit = Math.min(filledEnd + FILL_BYTES, current.size());
+            while (filledEnd < limit) {
+                filledEnd +=
+                        current.write(zeros.clear().limit((int) Math.min(PAGE_BYTES, limit - filledEnd)), filledEnd);
+            }
+        }
+        current.force(false);
+        flushedEnd = end;
     }
 
     /** Returns the first index of the newest segment. */

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.LogException;
+import org.trestle.cluster.transport.PeerTransport;
 
 /**
  * Opens Atomix on a verified directory. The log uses plain files, which are flushed before any entry counts as
@@ -87,12 +88,19 @@ final class RaftContextFactory {
                             return before;
                         }
                     };
+            PeerTransport links = settings.transport().logPlane();
+            if (links == null) {
+                forgetCancelled(context.getThreadContext());
+            } else {
+                context.getThreadContext().close();
+                CachingRaftLog.field(RaftContext.class, "threadContext")
+                        .set(context, new EventLoopThreadContext(links.loop()));
+            }
             CachingRaftLog.set(
                     context,
                     options.halt(),
                     new SnapshotPolicy(path.toFile(), options.segmentBytes(), type.machine()::allowsSnapshot));
             ApplyThrottle.set(context, sessions, onEntry);
-            forgetCancelled(context.getThreadContext());
             context.setElectionTimeout(settings.tuning().election());
             context.setHeartbeatInterval(settings.tuning().heartbeat());
             context.setSessionTimeout(options.session());

@@ -6,6 +6,7 @@ import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
+import io.atomix.protocols.raft.protocol.CommandRequest;
 import io.atomix.protocols.raft.protocol.ConfigureRequest;
 import io.atomix.protocols.raft.protocol.InstallRequest;
 import io.atomix.protocols.raft.protocol.JoinRequest;
@@ -38,6 +39,7 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(5);
 
     private final PeerTransport transport;
+    private final PeerTransport entries;
     private final Timers timers;
     private final ElectionBackoff backoff;
     private final QuorumContactTracker clock;
@@ -49,13 +51,16 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private volatile boolean closed;
     private volatile boolean retired;
 
+    /** @param entries the links for append requests and commands */
     RaftMessageSender(
             PeerTransport transport,
+            PeerTransport entries,
             Timers timers,
             ElectionBackoff backoff,
             QuorumContactTracker clock,
             LeaderLossDetector loss) {
         this.transport = transport;
+        this.entries = entries;
         this.timers = timers;
         this.backoff = backoff;
         this.clock = clock;
@@ -156,7 +161,7 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
         }
         byte[] encoded = RaftCodec.encode(
                 new RaftCodec.Envelope(message, note, RaftCodec.READS_COMPACT), compactReaders.contains(to));
-        return transport
+        return (message instanceof AppendRequest || message instanceof CommandRequest ? entries : transport)
                 .request(MemberIds.node(to), SUBJECT, encoded, timeout(message))
                 .toCompletableFuture()
                 .whenComplete((bytes, failure) -> {

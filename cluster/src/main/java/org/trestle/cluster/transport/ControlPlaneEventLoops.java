@@ -14,11 +14,13 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ControlPlaneEventLoops implements AutoCloseable {
     private final EventLoop control;
+    private final EventLoop log;
     private final EventLoop acceptor;
 
     /** Creates loops of the same I/O type as {@code clients}, because accepted connections move to that group. */
     public ControlPlaneEventLoops(EventLoopGroup clients) {
         control = loop(clients, "cluster-control");
+        log = loop(clients, "raft-server");
         acceptor = loop(clients, "cluster-accept");
     }
 
@@ -35,6 +37,11 @@ public final class ControlPlaneEventLoops implements AutoCloseable {
         return control;
     }
 
+    /** Runs Raft and the links that carry its entries. It waits for the disk, so no heartbeat passes through it. */
+    EventLoop log() {
+        return log;
+    }
+
     /** Runs the cluster port and its TLS handshakes, which any host that reaches the port can start. */
     EventLoop acceptor() {
         return acceptor;
@@ -43,6 +50,7 @@ public final class ControlPlaneEventLoops implements AutoCloseable {
     @Override
     public void close() {
         control.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        log.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
         acceptor.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 }

@@ -47,6 +47,9 @@ final class FrameWireFormat {
      */
     static final int INSTANCE_BYTES = Long.BYTES + 1;
 
+    /** The byte that follows them if a {@link #CONTROL_LINK} carries the log. Earlier releases ignore it. */
+    static final int LOG_LINK = 3;
+
     /** The verdict for an admitted instance. Any other is the time in nanoseconds since its rival was last heard. */
     static final long ADMITTED = -1;
 

@@ -22,6 +22,7 @@ final class FrameWriter {
     private final TransportMeters meters;
     private @Nullable ByteBuf batch;
     private boolean scheduled;
+    private boolean flushesAtOnce;
 
     /** Initial size of the next buffer, estimated from the last one, because growing a buffer copies it. */
     private int expected = MIN_BATCH_BYTES;
@@ -30,6 +31,11 @@ final class FrameWriter {
         this.channel = channel;
         this.limit = limit;
         this.meters = meters;
+    }
+
+    /** Sends each further frame immediately, because the loop's next task may wait for the disk. */
+    void flushAtOnce() {
+        flushesAtOnce = true;
     }
 
     /** Queues a frame and takes ownership of {@code body}. Returns false and releases the body if the queue is full. */
@@ -81,7 +87,10 @@ final class FrameWriter {
     }
 
     private void schedule() {
-        if (!scheduled) {
+        if (flushesAtOnce) {
+            scheduled = true;
+            flush();
+        } else if (!scheduled) {
             scheduled = true;
             channel.eventLoop().execute(this::flush);
         }

@@ -30,6 +30,9 @@ import org.trestle.cluster.time.Timers;
 final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSink {
     private static final Logger LOG = LoggerFactory.getLogger(InboundLink.class);
 
+    /** Each peer has two links for the log. */
+    private static final int MAX_WAITING_FOR_LOG_LOOP = 32;
+
     private final PeerLinkDependencies context;
     private final InboundConnections accepted;
     private final PeerTls tls;
@@ -159,7 +162,12 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
                 instance = body.readLong();
                 isFromClone = body.readBoolean();
             }
-            joinPlane(link, pair, () -> onGreeting(known, newest, oldest, code, out));
+            Runnable answer = () -> onGreeting(known, newest, oldest, code, out);
+            if (body.isReadable() && body.readUnsignedByte() == FrameWireFormat.LOG_LINK) {
+                joinLogPlane(out, answer);
+            } else {
+                joinPlane(link, pair, answer);
+            }
         } else if (role == PeerLinkType.TELLS && kind == FrameKind.TELL) {
             dispatchMessage(known.node(), subject, body);
         } else if (role == PeerLinkType.REQUESTS && kind == FrameKind.REQUEST) {
@@ -171,7 +179,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
 
     /**
      * Moves the connection to the event loop that will read it, and then answers the peer's greeting from there. That
-     * loop handles either control traffic (Raft and failure detection) or client traffic. The peer sends nothing until
+     * loop handles either control traffic (elections and failure detection) or client traffic. The peer sends nothing until
      * it has the answer.
      *
      * @param link the kind of link that the greeting names
@@ -191,6 +199,28 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
                 answer.run();
             }
         });
+    }
+
+    /** Like {@link #joinPlane}, but refuses the connection if earlier ones still wait, as they do during a disk stall. */
+    private void joinLogPlane(FrameWriter out, Runnable answer) {
+        helloSeen = true;
+        ControlPlaneEventLoops threads = context.threads;
+        ChannelHandlerContext open = channel;
+        if (threads == null || open == null) {
+            answer.run();
+        } else if (context.waitingForLogLoop.get() >= MAX_WAITING_FOR_LOG_LOOP) {
+            reject(TransportMeters.Reason.QUEUE_FULL);
+        } else {
+            context.waitingForLogLoop.incrementAndGet();
+            cancelDeadline();
+            AcceptedChannelDispatcher.move(open.channel(), threads.log(), () -> {
+                context.waitingForLogLoop.decrementAndGet();
+                out.flushAtOnce();
+                if (open.channel().isActive()) {
+                    answer.run();
+                }
+            });
+        }
     }
 
     private EventLoop loopFor(int link, int pair, ControlPlaneEventLoops threads) {

@@ -40,10 +40,12 @@ public final class NettyTransport implements PeerTransport {
      */
     private final OutboundLinkGroup bulk;
 
-    /**
-     * The sets of links: first the one for client traffic (data plane), then, if it exists, the one for Raft and
-     * failure detection (control plane).
-     */
+    /** The links for elections and failure detection. Without a control plane, they are those for client traffic. */
+    private final OutboundLinkGroup control;
+
+    private final @Nullable OutboundLinkGroup log;
+
+    /** All sets of links except {@link #bulk}. */
     private final List<OutboundLinkGroup> planes;
 
     private boolean closed;
@@ -72,9 +74,11 @@ public final class NettyTransport implements PeerTransport {
         listener = new PortListener(context, accepted, joinAdmission);
         data = new OutboundLinkGroup(this, context, context.dataLoops);
         bulk = new OutboundLinkGroup(this, context, List.of(context.dataLoops.get(context.dataLoops.size() - 1)));
-        planes = threads == null
-                ? List.of(data)
-                : List.of(data, new OutboundLinkGroup(this, context, List.of(threads.control())));
+        control = threads == null ? data : new OutboundLinkGroup(this, context, List.of(threads.control()));
+        log = threads == null ? null : new OutboundLinkGroup(this, context, List.of(threads.log()));
+        planes = Stream.concat(Stream.of(data, control), Stream.ofNullable(log))
+                .distinct()
+                .toList();
         context.onInboundLink = node -> {
             planes.forEach(plane -> plane.redial(node));
             bulk.redial(node);
@@ -194,7 +198,12 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public PeerTransport control() {
-        return planes.get(planes.size() - 1);
+        return control;
+    }
+
+    @Override
+    public @Nullable PeerTransport logPlane() {
+        return log;
     }
 
     @Override
@@ -269,14 +278,17 @@ public final class NettyTransport implements PeerTransport {
 
     /**
      * Reconnects the one-way links to {@code node} after it has stopped answering requests. {@code plane} is the group
-     * of links on which the silence was detected, and its links are always reconnected. If it is the control group
-     * (Raft and failure detection), the whole network path is probably dead, so the links for client traffic are
-     * reconnected too.
+     * of links on which the silence was detected, and its links are always reconnected. If it is the control group,
+     * the whole network path is probably dead, so the other groups are reconnected too. The links of the log also fall silent
+     * when the peer's disk stalls, so they imply a dead path only if no other link has heard the peer either.
      */
     void onLinkSilent(OutboundLinkGroup plane, NodeId node) {
-        plane.dropOneWayLinks(node);
-        if (plane != data && plane != bulk) {
-            data.dropOneWayLinks(node);
+        boolean isUnheard = context.timers.nanos() - lastHeard(node)
+                >= context.limits.silence().toNanos();
+        if (plane == control || (plane == log && isUnheard)) {
+            planes.forEach(each -> each.dropOneWayLinks(node));
+        } else {
+            plane.dropOneWayLinks(node);
         }
     }
 

@@ -144,7 +144,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         greeting.writeByte(FrameWireFormat.VERSION);
         greeting.writeByte(link.role().code());
         greeting.writeByte(FrameWireFormat.OLDEST);
-        if (context.isControl(loop)) {
+        if (context.isControl(loop) || context.isLog(loop)) {
             greeting.writeByte(FrameWireFormat.CONTROL_LINK);
         } else if (link.role() == PeerLinkType.TELLS) {
             greeting.writeByte(FrameWireFormat.PAIRED_LINK).writeShort(context.dataLoops.indexOf(loop));
@@ -152,6 +152,10 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             greeting.writeByte(FrameWireFormat.UNPLACED_LINK);
         }
         greeting.writeLong(context.instance).writeBoolean(context.isClone());
+        if (context.isLog(loop)) {
+            greeting.writeByte(FrameWireFormat.LOG_LINK);
+            out.flushAtOnce();
+        }
         greetingSent = context.timers.nanos();
         out.add(FrameKind.HELLO, "", 0, greeting);
     }

@@ -23,8 +23,8 @@ import org.trestle.cluster.api.NodeId;
  * The outgoing links of one group of event loops. For each peer, the group has one link for requests, and each event
  * loop has one link for one-way messages. Threads outside the group use the links of the first loop.
  *
- * <p>A transport has one group for client traffic (the data plane) and one for Raft and failure detection (the control
- * plane). The groups share the address book and the message handlers.
+ * <p>A transport has one group for client traffic (the data plane), one for elections and failure detection (the control
+ * plane), and one for the log. The groups share the address book and the message handlers.
  */
 final class OutboundLinkGroup implements PeerTransport {
     private final NettyTransport owner;
@@ -186,6 +186,11 @@ final class OutboundLinkGroup implements PeerTransport {
     @Override
     public PeerTransport control() {
         return owner.control();
+    }
+
+    @Override
+    public @Nullable PeerTransport logPlane() {
+        return owner.logPlane();
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -65,6 +66,9 @@ final class PeerLinkDependencies {
     /** Notified once when this node has turned out to be a clone. */
     volatile Runnable onClone = () -> {};
 
+    /** The accepted connections that the event loop of the log has not registered yet. */
+    final AtomicInteger waitingForLogLoop = new AtomicInteger();
+
     private final AtomicBoolean isClone = new AtomicBoolean();
 
     /** Peers with an incompatible protocol version, each of which is logged once. */
@@ -100,6 +104,10 @@ final class PeerLinkDependencies {
 
     boolean isControl(EventLoop loop) {
         return threads != null && threads.control() == loop;
+    }
+
+    boolean isLog(EventLoop loop) {
+        return threads != null && threads.log() == loop;
     }
 
     PeerTls tls() {

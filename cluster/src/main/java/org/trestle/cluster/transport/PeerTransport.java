@@ -33,6 +33,14 @@ public interface PeerTransport {
     }
 
     /**
+     * Returns a view for log entries and commit indexes, or null if they share the links of {@link #control}. Its {@link #loop}
+     * serves nothing else, and is the only event loop that may wait for the disk.
+     */
+    default @Nullable PeerTransport logPlane() {
+        return null;
+    }
+
+    /**
      * Sends a request to {@code to} and completes with the response. Requests with the same subject and destination are
      * sent in call order. Fails with a {@link PeerException}: refused, unreachable, timed out, or failed remotely.
      */

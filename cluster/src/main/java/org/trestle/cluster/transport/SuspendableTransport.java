@@ -11,6 +11,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -38,6 +39,12 @@ public record SuspendableTransport(PeerTransport transport, Predicate<NodeId> su
     @Override
     public PeerTransport control() {
         return new SuspendableTransport(transport.control(), suspended);
+    }
+
+    @Override
+    public @Nullable PeerTransport logPlane() {
+        PeerTransport plane = transport.logPlane();
+        return plane == null ? null : new SuspendableTransport(plane, suspended);
     }
 
     @Override

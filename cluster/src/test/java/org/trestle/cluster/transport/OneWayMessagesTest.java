@@ -15,6 +15,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -76,6 +77,31 @@ final class OneWayMessagesTest {
             await(ready(a, (EventLoop) loop));
             loop.execute(() -> a.send(B, "bus", number(0, 0)));
             assertTrue(loop.inEventLoop(readers.poll(Mesh.SECONDS, TimeUnit.SECONDS)));
+        }
+    }
+
+    @Test
+    void theLogsLoopReadsItsOwnLinksAndItsStallDelaysNoHeartbeat() throws Exception {
+        CountDownLatch disk = new CountDownLatch(1);
+        try (ControlPlaneEventLoops threadsOfB = new ControlPlaneEventLoops(mesh.group)) {
+            NettyTransport a = mesh.open(A, controlThreads);
+            NettyTransport b = mesh.open(B, threadsOfB);
+            b.handle(
+                    "where",
+                    (from, body) -> CompletableFuture.completedFuture(
+                            new byte[] {(byte) (threadsOfB.log().inEventLoop() ? 1 : 0)}));
+            mesh.introduce();
+            Duration limit = Duration.ofSeconds(Mesh.SECONDS);
+            assertEquals(1, await(a.logPlane().request(B, "where", new byte[0], limit))[0]);
+
+            threadsOfB.log().submit(() -> disk.await(Mesh.SECONDS, TimeUnit.SECONDS));
+            CompletableFuture<byte[]> entry =
+                    a.logPlane().request(B, "where", new byte[0], limit).toCompletableFuture();
+            assertEquals(0, await(a.control().request(B, "where", new byte[0], limit))[0]);
+            assertFalse(entry.isDone());
+            disk.countDown();
+            assertEquals(1, await(entry)[0]);
+            await(b.close());
         }
     }
 
