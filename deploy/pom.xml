@@ -399,6 +399,21 @@
                 </configuration>
               </execution>
               <execution>
+                <id>deb-with-runtime</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${project.basedir}/src/package/deb-with-runtime</executable>
+                  <arguments>
+                    <argument>${project.build.directory}/trestle_${project.version}_all.deb</argument>
+                    <argument>${project.build.directory}/runtime</argument>
+                    <argument>${project.build.outputTimestamp}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+              <execution>
                 <id>other-platform</id>
                 <phase>package</phase>
                 <goals>

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
@@ -131,6 +132,32 @@ final class PackageIT {
 
         inside = withoutSystemd;
         tarballRunsWithExistingData("/srv/its data");
+    }
+
+    @Test
+    void thePackageWithARuntimeReplacesTheOtherAndRunsOnItsOwnJava() throws Exception {
+        Path plain = ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
+        String architecture = Shell.run("dpkg", "--print-architecture").strip();
+        Path complete = Path.of(plain.toString().replace("_all.deb", "_" + architecture + ".deb"));
+        assumeTrue(
+                Files.exists(complete),
+                "skipped: there are no release artifacts; \"mvn verify -Prelease\" builds them");
+        Files.copy(plain, machine.resolve("plain.deb"));
+        Files.copy(complete, machine.resolve("complete.deb"));
+        runInside("dpkg", "--force-depends", "-i", "/plain.deb");
+        runInside("dpkg", "-i", "/complete.deb");
+
+        Process node = start();
+        runInside("xmpp", "domain", "example.com");
+        List<String> programs = node.descendants()
+                .flatMap(each -> each.info().command().stream())
+                .toList();
+        assertTrue(
+                programs.stream().anyMatch(each -> each.endsWith("/usr/lib/trestle/runtime/bin/java")),
+                programs::toString);
+        stop(node);
+        runInside("dpkg", "-r", "trestle");
+        assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "the runtime is removed");
     }
 
     /** Runs the remaining commands of docs/how-to/spaces.md, and kills the bridge, which systemd must restart. */
