@@ -27,6 +27,9 @@ final class Scenario {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
+    /** A node keeps a contact's departure for this long, for sessions that move to it. */
+    private static final Duration DEPARTURE_RETENTION = Duration.ofSeconds(120);
+
     /** The budgets that are not empty without users. An idle link to another server stays open for some minutes. */
     private static final Set<String> LASTING_BUDGETS = Set.of("federation-links");
 
@@ -131,7 +134,14 @@ final class Scenario {
         }
         workload.finish();
         guarantee(faults).check(world::fail, excuse -> excuses.merge(excuse.name(), 1, Integer::sum));
-        await("all queues and budgets are empty", () -> leftovers().isEmpty(), this::leftovers);
+        await(
+                "all queues and budgets are empty",
+                () -> leftoversExceptPresence().isEmpty(),
+                this::leftoversExceptPresence);
+        if (!leftovers().isEmpty()) {
+            world.timers().advance(DEPARTURE_RETENTION);
+            await("the departures have expired", () -> leftovers().isEmpty(), this::leftovers);
+        }
     }
 
     /** A connector keeps its promise only when all members have the newest feature level. */
@@ -175,6 +185,12 @@ final class Scenario {
         for (int seconds = 1; seconds <= 32 && guarantee(faults).lacksDeliveries(); seconds *= 2) {
             world.timers().advance(Duration.ofSeconds(seconds));
         }
+    }
+
+    private List<String> leftoversExceptPresence() {
+        return leftovers().stream()
+                .filter(each -> !each.startsWith("presence-tracking="))
+                .toList();
     }
 
     private List<String> leftovers() {
