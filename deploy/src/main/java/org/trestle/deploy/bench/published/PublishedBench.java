@@ -29,8 +29,8 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the table in README.md.
-              --only LIST        workloads, separated by commas: failover, chat, meetings, regressions, relay (default all)
-              --baseline DIR     also measure the chat, the regressions and the relay on the distribution of an earlier release
+              --only LIST        workloads, separated by commas: failover, chat, meetings, bridge, office, regressions, relay (default all)
+              --baseline DIR     also measure the regressions and the relay on the distribution of an earlier release
               --baseline-name N  the version of that release, for the heading of its column
               --trial DIR        check the setup with tiny sizes, and write the pages to DIR instead of the checkout
               --redraw           regenerate the pages from the result files without measuring
@@ -38,7 +38,8 @@ public final class PublishedBench {
 
     /** The sizes and durations of a trial. They precede the published ones, and the first value of an option counts. */
     private static final String TRIAL =
-            "--accounts 20 --storm-sessions 50 --chat-clients 20 --meetings 4 --warm-up 2 --minute 1 --seconds 1";
+            "--accounts 20 --department 10 --storm-sessions 50 --chat-clients 20 --bridge-clients 10 --meetings 4"
+                    + " --warm-up 2 --minute 1 --seconds 1 --samples 1";
 
     /** The sessions whose failover time is measured. They are so few that the time is mostly that of detecting the crash. */
     private static final int FAILOVER_SESSIONS = 100;
@@ -147,9 +148,7 @@ public final class PublishedBench {
         if (workload == PublishedWorkload.REGRESSIONS) {
             return measureRegressions(releases, new BenchmarkArguments(options));
         }
-        if (workload == PublishedWorkload.CHAT && !baseline.isEmpty()) {
-            options.addAll(List.of("--baseline", baseline, "--baseline-name", baselineName));
-        }
+
         return ConferenceBench.plan(distribution, scratch, new BenchmarkArguments(options))
                 .run();
     }

@@ -56,7 +56,7 @@ final class PublishedPages {
 
                 ## Targets
 
-                Each figure is computed from one run of the workload below. The single-node peers are Prosody and ejabberd.
+                Each figure is computed from the medians in one run of the workload below. The single-node peers are Prosody and ejabberd.
 
                 | Workload | Target, at most | Measured | Result |
                 |---|---|---|---|
@@ -166,7 +166,7 @@ final class PublishedPages {
     }
 
     private static String origin(Results results) {
-        return buildAndHost(results) + results.fill(" Load average: {load}.");
+        return buildAndHost(results) + results.fill(" Samples per server: {rounds}. Load average: {load}.");
     }
 
     private static String buildAndHost(Results results) {

@@ -1,8 +1,10 @@
 package org.trestle.deploy.bench.published;
 
+import static org.trestle.deploy.bench.published.PublishedWorkload.BRIDGE;
 import static org.trestle.deploy.bench.published.PublishedWorkload.CHAT;
 import static org.trestle.deploy.bench.published.PublishedWorkload.FAILOVER;
 import static org.trestle.deploy.bench.published.PublishedWorkload.MEETINGS;
+import static org.trestle.deploy.bench.published.PublishedWorkload.OFFICE;
 import static org.trestle.deploy.bench.published.PublishedWorkload.REGRESSIONS;
 import static org.trestle.deploy.bench.published.PublishedWorkload.RELAY;
 
@@ -21,23 +23,30 @@ enum PublishedTarget {
             "Meetings at saturation, CPU per stanza",
             MEETINGS,
             ResultUnits.SATURATED,
-            0.2,
+            0.25,
             Reference.BEST_PEER,
             "saturation"),
     CHAT_SATURATED(
             "Chat at saturation, CPU per message", CHAT, ResultUnits.SATURATED, 0.2, Reference.BEST_PEER, "saturation"),
+    WAKE_UPS(
+            "Meetings at 300 stanzas/s, per stanza",
+            MEETINGS,
+            ResultUnits.WAKE_UPS,
+            12,
+            Reference.WAKE_UPS,
+            "light-load"),
     LIGHT_CPU(
             "Meetings at 300 stanzas/s, CPU per stanza",
             MEETINGS,
             ResultUnits.LIGHT_CPU,
-            1,
+            0.7,
             Reference.BEST_PEER,
             "light-load"),
     LIGHT_DELAY(
             "Meetings at 300 stanzas/s, p99 delay",
             MEETINGS,
             ResultUnits.LIGHT_DELAY,
-            1.5,
+            1,
             Reference.PEER_CLUSTER,
             "light-load"),
     REFUSED("First two minutes after a start", MEETINGS, ResultUnits.REFUSED, 0, Reference.REFUSALS, "warm-up"),
@@ -57,16 +66,32 @@ enum PublishedTarget {
             "Reconnect storm without FAST, time",
             FAILOVER,
             ResultUnits.STORM,
-            0.5,
-            Reference.BEST_PEER,
+            0.7,
+            Reference.PEER_CLUSTER,
             "reconnect-storms"),
     FAST_STORM(
             "Reconnect storm with FAST, time",
             FAILOVER,
             ResultUnits.STORM,
-            0.5,
-            Reference.BEST_PEER,
+            0.7,
+            Reference.PEER_CLUSTER,
             "reconnect-storms"),
+    BRIDGE_MESSAGE(
+            "Call bridge, CPU per message",
+            BRIDGE,
+            ResultUnits.BRIDGE_MESSAGE,
+            0.2,
+            Reference.BEST_PEER,
+            "call-bridges"),
+    BRIDGE_REQUEST(
+            "Call bridge, CPU per IQ round trip",
+            BRIDGE,
+            ResultUnits.BRIDGE_REQUEST,
+            0.2,
+            Reference.BEST_PEER,
+            "call-bridges"),
+    ARRIVAL("An office arrives, CPU per user", OFFICE, ResultUnits.ARRIVAL, 0.2, Reference.BEST_PEER, "presence"),
+    MEMORY("Meetings, memory under load", MEETINGS, ResultUnits.MEMORY, 1.25, Reference.PEER_CLUSTER, "memory"),
     DISK_WRITES(
             "Disk writes per archived room message and node",
             MEETINGS,
@@ -93,6 +118,7 @@ enum PublishedTarget {
         STEADY_COST(" × the steady cost"),
         JOIN(" × a join"),
         REFUSALS(" refused stanzas"),
+        WAKE_UPS(" wake-ups"),
         BYTES(" bytes");
 
         private final String suffix;
@@ -106,7 +132,7 @@ enum PublishedTarget {
                 case BEST_PEER -> List.of("Prosody", "ejabberd");
                 case PEER_CLUSTER -> List.of(EjabberdCluster.NAME);
                 case BASELINE -> List.of(results.fact(PublishedBench.BASELINE));
-                case STEADY_COST, JOIN, REFUSALS, BYTES -> List.of();
+                case STEADY_COST, JOIN, REFUSALS, WAKE_UPS, BYTES -> List.of();
             };
         }
     }

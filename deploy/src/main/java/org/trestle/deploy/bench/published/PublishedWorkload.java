@@ -8,26 +8,39 @@ import org.trestle.deploy.bench.ResultUnits;
 enum PublishedWorkload {
     FAILOVER(
             "Failover",
-            "--only storm,fast-storm --storm-sessions 5000",
+            "--only storm,fast-storm --storm-sessions 5000 --samples 5",
             "The node of all sessions is killed. Trestle's clients resume on the other nodes, and the time includes the"
                     + " detection of the crash. The other servers lose their sessions, so their time is that of as many new"
                     + " logins at a running server. Archives are {archives}.",
             new Headline(ResultUnits.STORM, "{title} after a crash: time until all are back", "s")),
     CHAT(
             "Chat",
-            "--only chat,growth --chat-clients 1000 --warm-up 40 --seconds 6",
+            "--only chat,growth --chat-clients 1000 --warm-up 40 --seconds 6 --samples 5",
             "{chat-clients} clients use TLS and resumption, and archives are {archives}. Each figure covers {seconds} s,"
                     + " after Trestle has warmed up for {warm-up} s.",
             new Headline(ResultUnits.SATURATED, "Chat at saturation: CPU per message", "µs"),
             new Headline(ResultUnits.LIGHT_DELAY, "Chat at 300 messages/s: delay, 99th percentile", "ms"),
-            new Headline("resident memory in MiB", "Chat: memory under load", "MiB")),
+            new Headline(ResultUnits.MEMORY, "Chat: memory under load", "MiB")),
     MEETINGS(
             "Meetings",
-            "--only meetings,growth,rooms --meetings 200 --warm-up 120 --seconds 6",
+            "--only meetings,growth,rooms --meetings 200 --warm-up 120 --seconds 6 --samples 5",
             "{meetings} rooms of five use WebSocket, TLS and resumption, and archives are {archives}. Each figure covers"
                     + " {seconds} s, after Trestle has warmed up for {warm-up} s.",
             new Headline(ResultUnits.SATURATED, "Meetings at saturation: CPU per stanza", "µs"),
             new Headline(ResultUnits.LIGHT_DELAY, "Meetings at 300 stanzas/s: delay, 99th percentile", "ms")),
+    BRIDGE(
+            "Call bridge",
+            "--only bridge --no-archives --bridge-clients 500 --accounts 500 --warm-up 40 --seconds 3 --samples 5",
+            "A component on the first node exchanges stanzas with {bridge-clients} clients on the other nodes, which use TLS and"
+                    + " resumption. Each figure covers {seconds} s, after Trestle has warmed up for {warm-up} s.",
+            new Headline(ResultUnits.BRIDGE_MESSAGE, "Call bridge: CPU per message to a client", "µs"),
+            new Headline(ResultUnits.BRIDGE_REQUEST, "Call bridge: CPU per IQ round trip", "µs")),
+    OFFICE(
+            "Office",
+            "--only office --accounts 250 --department 250 --warm-up 30 --samples 5",
+            "{accounts} users log in, fetch their rosters and become available, in departments of {department} who are each"
+                    + " other's contacts.",
+            new Headline(ResultUnits.ARRIVAL, "An office arrives: CPU per user", "ms")),
     REGRESSIONS(
             "Large rooms, the edge and failover time",
             "--warm-up 15 --seconds 6",

@@ -78,9 +78,9 @@ final class PublishedPagesTest {
         String page = new PublishedPages(checkout).page();
 
         for (String row : List.of(
-                "without FAST, time | 0.5 × the best single-node peer | 0.60 × | **missed**: [what limits it](profile.md#reconnect-storms) |",
-                "with FAST, time | 0.5 × the best single-node peer | 0.50 × | met |",
-                "Meetings at saturation, CPU per stanza | 0.2 × the best single-node peer |  | not measured |",
+                "without FAST, time | 0.7 × the ejabberd cluster | 0.75 × | **missed**: [what limits it](profile.md#reconnect-storms) |",
+                "with FAST, time | 0.7 × the ejabberd cluster | 0.63 × | met |",
+                "Meetings at saturation, CPU per stanza | 0.25 × the best single-node peer |  | not measured |",
                 "| 0 refused stanzas | 1 | **missed**")) {
             assertTrue(page.contains(row), () -> row + " is not in\n" + page);
         }
