@@ -211,7 +211,7 @@ public final class GroupCommands {
         throw new ConsoleException(
                 ErrorCategory.MISSING,
                 "\"" + typed
-                        + "\" is not a domain of this server; nothing was changed; \"xmpp status\" shows the domains");
+                        + "\" is not a domain of this server; nothing was changed; \"xmpp multi_domain list\" shows the domains");
     }
 
     private Page list(ConsoleRequest request) throws ConsoleException {
