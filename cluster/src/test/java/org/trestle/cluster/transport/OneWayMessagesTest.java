@@ -39,10 +39,12 @@ import org.trestle.cluster.time.SystemTimers;
 final class OneWayMessagesTest {
     private final Mesh mesh = new Mesh();
     private final ControlPlaneEventLoops controlThreads = new ControlPlaneEventLoops(mesh.group);
+    private final ControlPlaneEventLoops threadsOfB = new ControlPlaneEventLoops(mesh.group);
 
     @AfterEach
     void close() throws Exception {
         mesh.close();
+        threadsOfB.close();
         controlThreads.close();
     }
 
@@ -83,26 +85,23 @@ final class OneWayMessagesTest {
     @Test
     void theLogsLoopReadsItsOwnLinksAndItsStallDelaysNoHeartbeat() throws Exception {
         CountDownLatch disk = new CountDownLatch(1);
-        try (ControlPlaneEventLoops threadsOfB = new ControlPlaneEventLoops(mesh.group)) {
-            NettyTransport a = mesh.open(A, controlThreads);
-            NettyTransport b = mesh.open(B, threadsOfB);
-            b.handle(
-                    "where",
-                    (from, body) -> CompletableFuture.completedFuture(
-                            new byte[] {(byte) (threadsOfB.log().inEventLoop() ? 1 : 0)}));
-            mesh.introduce();
-            Duration limit = Duration.ofSeconds(Mesh.SECONDS);
-            assertEquals(1, await(a.logPlane().request(B, "where", new byte[0], limit))[0]);
+        NettyTransport a = mesh.open(A, controlThreads);
+        NettyTransport b = mesh.open(B, threadsOfB);
+        b.handle(
+                "where",
+                (from, body) -> CompletableFuture.completedFuture(
+                        new byte[] {(byte) (threadsOfB.log().inEventLoop() ? 1 : 0)}));
+        mesh.introduce();
+        Duration limit = Duration.ofSeconds(Mesh.SECONDS);
+        assertEquals(1, await(a.logPlane().request(B, "where", new byte[0], limit))[0]);
 
-            threadsOfB.log().submit(() -> disk.await(Mesh.SECONDS, TimeUnit.SECONDS));
-            CompletableFuture<byte[]> entry =
-                    a.logPlane().request(B, "where", new byte[0], limit).toCompletableFuture();
-            assertEquals(0, await(a.control().request(B, "where", new byte[0], limit))[0]);
-            assertFalse(entry.isDone());
-            disk.countDown();
-            assertEquals(1, await(entry)[0]);
-            await(b.close());
-        }
+        threadsOfB.log().submit(() -> disk.await(Mesh.SECONDS, TimeUnit.SECONDS));
+        CompletableFuture<byte[]> entry =
+                a.logPlane().request(B, "where", new byte[0], limit).toCompletableFuture();
+        assertEquals(0, await(a.control().request(B, "where", new byte[0], limit))[0]);
+        assertFalse(entry.isDone());
+        disk.countDown();
+        assertEquals(1, await(entry)[0]);
     }
 
     @Test
