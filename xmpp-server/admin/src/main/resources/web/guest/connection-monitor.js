@@ -1,6 +1,6 @@
 // Reads the statistics of one peer connection: whether anything arrives, how much is lost, and which path the media takes.
 
-const SAMPLE_MILLIS = 250, SAMPLES_PER_MEASUREMENT = 4;
+const SAMPLE_MILLIS = 250, MEASUREMENT_MILLIS = 1000;
 
 /**
  * @typedef {{received: number, lost: number}} Packets
@@ -39,21 +39,27 @@ export class ConnectionMonitor {
    * Samples the connection until it is closed.
    * @param {RTCPeerConnection} connection
    * @param {{sampled: () => void, measured: (measurement: Measurement) => void}} events
+   * @param {() => boolean} isOneOfMany whether to sample only once per measurement, because reading statistics is expensive
    */
-  async run(connection, {sampled, measured}) {
+  async run(connection, {sampled, measured}, isOneOfMany = () => false) {
     const isClosed = () => connection.signalingState === 'closed';
-    for (let count = 1; !isClosed(); count++) {
-      await new Promise((resolve) => setTimeout(resolve, SAMPLE_MILLIS));
+    for (let elapsed = 0; !isClosed();) {
+      const millis = isOneOfMany() ? MEASUREMENT_MILLIS - elapsed % MEASUREMENT_MILLIS : SAMPLE_MILLIS;
+      elapsed += millis;
+      await new Promise((resolve) => setTimeout(resolve, millis));
       const stats = isClosed() ? null : await connection.getStats().catch(() => null);
       if (!stats || isClosed()) continue;
-      this.#sample([...stats.values()]);
-      if (count % SAMPLES_PER_MEASUREMENT === 0) measured(this.#measure(stats));
+      this.#sample([...stats.values()], millis);
+      if (elapsed % MEASUREMENT_MILLIS === 0) measured(this.#measure(stats));
       sampled();
     }
   }
 
-  /** @param {any[]} reports */
-  #sample(reports) {
+  /**
+   * @param {any[]} reports
+   * @param {number} millis the time since the previous sample
+   */
+  #sample(reports, millis) {
     let activity = 0, audioPackets = 0;
     this.packets = 0;
     for (const {type, kind, bytesReceived = 0, responsesReceived = 0, packetsReceived = 0, packetsSent = 0} of reports) {
@@ -63,9 +69,9 @@ export class ConnectionMonitor {
     }
     // The totals drop when the browser discards a candidate pair or a stream.
     const hasAudio = audioPackets > this.#audioPackets, hasTraffic = hasAudio || activity > this.#activity;
-    if (hasTraffic) this.steadyMillis = this.silentMillis ? 0 : this.steadyMillis + SAMPLE_MILLIS;
-    this.silentMillis = hasTraffic ? 0 : this.silentMillis + SAMPLE_MILLIS;
-    this.audioSilentMillis = hasAudio ? 0 : this.audioSilentMillis + SAMPLE_MILLIS;
+    if (hasTraffic) this.steadyMillis = this.silentMillis ? 0 : this.steadyMillis + millis;
+    this.silentMillis = hasTraffic ? 0 : this.silentMillis + millis;
+    this.audioSilentMillis = hasAudio ? 0 : this.audioSilentMillis + millis;
     [this.#activity, this.#audioPackets] = [activity, audioPackets];
   }
 

@@ -8,6 +8,8 @@ import {addSource, setEncoding, updateSenders} from './senders.js';
 import {FRAME_RATES} from './video-reduction.js';
 import {xml} from './xmpp.js';
 
+/** In a larger call, the connections are sampled less often. */
+const FEW_PEOPLE = 3;
 /** The total outgoing video bitrate in bits per second, which most uplinks can carry. */
 const UPLINK_BITS_PER_SECOND = 3_000_000;
 /** This much silence from a peer that was sending audio triggers an ICE restart. Browsers take seconds to notice. */
@@ -73,7 +75,7 @@ export class Peer extends EventTarget {
       this.#rating.add(totalOf(measurement.inbound.values()), measurement.outboundLoss, measurement.rttMillis);
       if (measurement.rttMillis) this.#roundTrip.add(measurement.rttMillis);
       context.measured(measurement);
-    }});
+    }}, () => context.people.size > FEW_PEOPLE);
   }
 
   get quality() {
