@@ -63,12 +63,12 @@ function findButton(words) {
   return button?.contains(document.elementFromPoint(...center)) && center;
 }
 
-async function openChromium(directory, env, wrapper) {
+async function openChromium(directory, env, wrapper, options) {
   const program = `${directory}/chromium`;
   writeFileSync(program, `#!/bin/sh\nexec ${wrapper} chromium "$@"\n`, { mode: 0o755 });
   const browser = await chromium.launch({ executablePath: program, env, timeout: LIMIT, ignoreDefaultArgs: ["--mute-audio"],
     args: ["--disable-gpu", "--ignore-certificate-errors", "--use-fake-ui-for-media-stream", "--use-fake-device-for-media-stream=fps=10",
-      `--use-file-for-fake-audio-capture=${writeVoice(`${directory}/voice.wav`, 140 + 110 * voices++)}`] });
+      `--use-file-for-fake-audio-capture=${writeVoice(`${directory}/voice.wav`, 140 + 110 * voices++)}`, ...options] });
   const context = await browser.newContext({ ignoreHTTPSErrors: true, locale: "en", viewport: VIEWPORT });
   context.setDefaultTimeout(STEP_MILLIS);
   for (const script of [watchCapture, watchRelay]) await context.addInitScript(script);
@@ -90,10 +90,10 @@ export class Participant {
   /** The uncaught errors of the page. */
   errors = [];
 
-  /** `wrapper` is a command prefix that selects the network namespace of Chromium. */
-  static async start(name, engine, wrapper = "") {
+  /** `wrapper` is a command prefix that selects the network namespace of Chromium, and `options` are further arguments for it. */
+  static async start(name, engine, wrapper = "", options = []) {
     const directory = mkdtempSync(`${tmpdir()}/trestle-browser-`), speaker = await startLoudspeaker(`${directory}/sound`);
-    const opened = await { chromium: openChromium, firefox: openFirefox }[engine](directory, speaker.env, wrapper);
+    const opened = await { chromium: openChromium, firefox: openFirefox }[engine](directory, speaker.env, wrapper, options);
     const person = Object.assign(new Participant(), { name, directory, speaker }, opened);
     // Firefox reports its own messages about the network as errors of the page.
     person.page.on("pageerror", (error) => /wss:|WebRTC: /.test(error) || person.errors.push(`${name}: ${error}`));

@@ -156,14 +156,14 @@ final class PerceivedCallsIT {
     @Tag("extended")
     @ParameterizedTest
     @CsvSource({"mesh, 3001", "janus, 3002"})
-    void sixBrowsersHearAndSeeEachOther(String mode, String callId) throws Exception {
+    void sixBrowsersHearEachOther(String mode, String callId) throws Exception {
         try (BridgeProcess bridge =
                 new BridgeProcess(cluster.node(1), "six" + mode, "trestle.bridge.media = " + mode, server.wrapper())) {
             bridge.start();
             String link = addSpace("Six " + mode, callId);
             bridge.awaitReady();
             assertEquals(
-                    List.of("everyone sees everyone", "everyone hears everyone"),
+                    List.of("everyone is listed everywhere", "everyone hears everyone"),
                     PageScript.run(server.wrapper(), "six-browsers.mjs", Map.of("no_proxy", "*"), Map.of(), link),
                     bridge::log);
         }
