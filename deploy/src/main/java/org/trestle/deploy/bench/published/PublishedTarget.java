@@ -62,20 +62,7 @@ enum PublishedTarget {
     MORE_CLIENTS(
             "Ten times the clients, CPU per message", CHAT, ResultUnits.GROWTH, 1.3, Reference.STEADY_COST, "growth"),
     ROOM_CREATION("Creating a room, CPU time", MEETINGS, ResultUnits.ROOM_CREATION, 3, Reference.JOIN, "growth"),
-    STORM(
-            "Reconnect storm without FAST, time",
-            FAILOVER,
-            ResultUnits.STORM,
-            0.7,
-            Reference.PEER_CLUSTER,
-            "reconnect-storms"),
-    FAST_STORM(
-            "Reconnect storm with FAST, time",
-            FAILOVER,
-            ResultUnits.STORM,
-            0.7,
-            Reference.PEER_CLUSTER,
-            "reconnect-storms"),
+    STORM("Reconnect storm, time", FAILOVER, ResultUnits.STORM, 0.7, Reference.PEER_CLUSTER, "reconnect-storms"),
     BRIDGE_MESSAGE(
             "Call bridge, CPU per message",
             BRIDGE,
@@ -174,9 +161,9 @@ enum PublishedTarget {
 
     /** Returns Trestle's result in the terms of the limit. It is empty if a peer is missing, because that one might be the best. */
     private OptionalDouble measure(Results results) {
-        OptionalDouble own = value(results, PublishedPages.trestle(results), this == FAST_STORM);
+        OptionalDouble own = value(results, PublishedPages.trestle(results));
         List<OptionalDouble> others = reference.servers(results).stream()
-                .map(server -> value(results, server, false))
+                .map(server -> value(results, server))
                 .toList();
         if (own.isEmpty() || others.contains(OptionalDouble.empty())) {
             return OptionalDouble.empty();
@@ -185,9 +172,9 @@ enum PublishedTarget {
                 / others.stream().mapToDouble(OptionalDouble::getAsDouble).min().orElse(1));
     }
 
-    private OptionalDouble value(Results results, String server, boolean fast) {
+    private OptionalDouble value(Results results, String server) {
         return results.rows().stream()
-                .filter(row -> row.unit().equals(unit) && row.title().contains("FAST") == fast)
+                .filter(row -> row.unit().equals(unit))
                 .map(row -> row.median(server))
                 .filter(Objects::nonNull)
                 .mapToDouble(Workload.Sample::value)

@@ -8,10 +8,10 @@ import org.trestle.deploy.bench.ResultUnits;
 enum PublishedWorkload {
     FAILOVER(
             "Failover",
-            "--only storm,fast-storm --storm-sessions 5000 --samples 5",
+            "--only storm --servers trestle,ejabberd-cluster --storm-sessions 5000 --samples 5",
             "The node of all sessions is killed. Trestle's clients resume on the other nodes, and the time includes the"
-                    + " detection of the crash. The other servers lose their sessions, so their time is that of as many new"
-                    + " logins at a running server. Archives are {archives}.",
+                    + " detection of the crash. The ejabberd cluster would lose its sessions, so its time is that of as many new"
+                    + " logins. Archives are {archives}.",
             new Headline(ResultUnits.STORM, "{title} after a crash: time until all are back", "s")),
     CHAT(
             "Chat",

@@ -61,8 +61,6 @@ final class PublishedPagesTest {
                 sample|Prosody|30
                 sample|ejabberd|10
                 sample|ejabberd, three nodes|8
-                workload|Storm with FAST|seconds until all are back
-                sample|Trestle, three nodes|5
                 """.replace('|', '\t'));
         Files.writeString(
                 checkout.resolve(PublishedPages.resultFile(PublishedWorkload.MEETINGS)), """
@@ -73,14 +71,18 @@ final class PublishedPagesTest {
                 failed|ejabberd|a timeout
                 workload|Meetings|stanzas refused in the first two minutes
                 sample|Trestle, three nodes|1
+                workload|Meetings|300 messages/s, wake-ups per message
+                sample|Trestle, three nodes|30
+                sample|Trestle, three nodes|11
+                sample|Trestle, three nodes|10
                 """.replace('|', '\t'));
 
         String page = new PublishedPages(checkout).page();
 
         for (String row : List.of(
-                "without FAST, time | 0.7 × the ejabberd cluster | 0.75 × | **missed**: [what limits it](profile.md#reconnect-storms) |",
-                "with FAST, time | 0.7 × the ejabberd cluster | 0.63 × | met |",
+                "storm, time | 0.7 × the ejabberd cluster | 0.75 × | **missed**: [what limits it](profile.md#reconnect-storms) |",
                 "Meetings at saturation, CPU per stanza | 0.25 × the best single-node peer |  | not measured |",
+                "| 12 wake-ups | 11 | met |",
                 "| 0 refused stanzas | 1 | **missed**")) {
             assertTrue(page.contains(row), () -> row + " is not in\n" + page);
         }
