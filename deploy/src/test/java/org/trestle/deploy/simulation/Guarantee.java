@@ -56,6 +56,7 @@ final class Guarantee {
     private final boolean hasOlderMembers;
     private final Map<String, Stanza> stanzas = new HashMap<>();
     private final Map<String, HistoryEvent> firstArrivals = new HashMap<>();
+    private final Map<String, HistoryEvent> acknowledgements = new HashMap<>();
 
     Guarantee(List<HistoryEvent> events, SimCluster cluster, StanzaCopies copies, List<Faults.Outage> outages) {
         this.events = events;
@@ -69,6 +70,7 @@ final class Guarantee {
                 case SENDS ->
                     stanzas.put(
                             event.argument(1), new Stanza(event.actor(), event.argument(0), event.argument(1), event));
+                case ACKED -> acknowledgements.putIfAbsent(event.argument(1), event);
                 case GETS, GETS_LATE -> firstArrivals.putIfAbsent(event.argument(1), event);
                 case HEARS, READS_UP -> firstArrivals.putIfAbsent(event.argument(2), event);
                 default -> {}
@@ -167,6 +169,13 @@ final class Guarantee {
         };
     }
 
+    /** A stanza can wait behind its sender's backlog until the next faults, so the time of its acknowledgement counts too. */
+    private boolean hasRecipientLoggedInAgain(Stanza stanza) {
+        HistoryEvent acknowledgement = acknowledgements.get(stanza.number);
+        return incidents.logsInAround(stanza.recipient, stanza.micros())
+                || (acknowledgement != null && incidents.logsInAfter(stanza.recipient, acknowledgement.micros()));
+    }
+
     private @Nullable Excuse forLoss(Stanza stanza) {
         List<Copy> reads = copies.of(stanza.number, Way.READ);
         boolean wasWritten = !copies.of(stanza.number, Way.WRITTEN).isEmpty();
@@ -175,7 +184,7 @@ final class Guarantee {
                         && reads.stream().allMatch(this::hasFailed))) {
             return Excuse.PLAIN_COMPONENT_LOSS;
         }
-        if (stanza.isOnlyForSession() && incidents.logsInAround(stanza.recipient, stanza.micros())) {
+        if (stanza.isOnlyForSession() && hasRecipientLoggedInAgain(stanza)) {
             return Excuse.ENDED_SESSION_DROP;
         }
         if (stanza.isOnlyForSession() && stanza.recipient.equals(Workload.PLAIN_BRIDGE) && wasBridgeAbsent(stanza)) {
@@ -298,7 +307,7 @@ final class Guarantee {
         }
         boolean isForRoom = stanza.recipient.equals(Workload.ROOM) || stanza.number.startsWith(Workload.PRIVATE);
         return when(
-                incidents.logsInAround(stanza.recipient, stanza.micros())
+                hasRecipientLoggedInAgain(stanza)
                         || (isForRoom && incidents.logsInAround(stanza.sender, stanza.micros())),
                 Excuse.ENDED_SESSION_BOUNCE);
     }
