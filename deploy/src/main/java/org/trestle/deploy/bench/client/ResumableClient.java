@@ -184,6 +184,9 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
 
     /** Retries the last stanza if the refusal is temporary and the workload counts refusals. */
     private void refused(String error) {
+        if (error.startsWith("<presence") && error.contains("<recipient-unavailable")) {
+            return; // Prosody answers a probe of an offline contact in this way.
+        }
         int details = error.indexOf("<error ");
         boolean temporary = details >= 0
                 && XmlTextSearch.attribute(error.substring(details), "type").equals("wait");
