@@ -18,10 +18,11 @@
   </licenses>
 
   <modules>
+    <!-- A JAR module cannot aggregate, so the nested modules are listed here too. The order is lowest first. -->
+    <module>xmpp-server/base</module>
     <module>cluster</module>
     <module>component-auth</module>
     <module>turn-relay</module>
-    <!-- xmpp-server is a JAR module and cannot aggregate, so its nested modules are listed here, lowest first. -->
     <module>xmpp-server/protocol</module>
     <module>xmpp-server/net</module>
     <module>xmpp-server/store</module>
@@ -141,6 +142,17 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>base</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>base</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>

@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.atomix</groupId>
       <artifactId>atomix-raft</artifactId>
     </dependency>
@@ -76,6 +80,12 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -15,6 +15,10 @@
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
       <artifactId>cluster</artifactId>
     </dependency>
     <dependency>
@@ -26,8 +30,10 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <groupId>rocks.xmpp</groupId>
-      <artifactId>precis</artifactId>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>

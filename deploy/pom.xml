@@ -22,7 +22,17 @@
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
       <artifactId>xmpp-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
@@ -43,7 +47,7 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>cluster</artifactId>
+      <artifactId>base</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

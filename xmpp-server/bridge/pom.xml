@@ -14,6 +14,10 @@
   <description>The call bridge, which hosts calls.</description>
 
   <dependencies>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
     <!-- The program joins no cluster and reads no directory, so it needs neither Atomix nor the LDAP client. -->
     <dependency>
       <groupId>org.trestle</groupId>
@@ -49,6 +53,12 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>

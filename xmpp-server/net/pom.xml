@@ -16,6 +16,10 @@
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
       <artifactId>cluster</artifactId>
     </dependency>
     <dependency>
@@ -69,6 +73,12 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>

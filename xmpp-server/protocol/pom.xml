@@ -16,11 +16,7 @@
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>cluster</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>component-auth</artifactId>
+      <artifactId>base</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -36,7 +32,7 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>cluster</artifactId>
+      <artifactId>base</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -16,6 +16,10 @@
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
       <artifactId>cluster</artifactId>
     </dependency>
     <dependency>
@@ -59,6 +63,12 @@
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>url-connection-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>

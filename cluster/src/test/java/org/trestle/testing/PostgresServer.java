@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
 
 /** Debian's PostgreSQL for tests, on loopback. It refuses to run as root, so root runs it as the user nobody. */
 public final class PostgresServer implements AutoCloseable {

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.base.budget.LimitedResource;
 import org.trestle.deploy.HostileVisitor.Identity;
 
 /**

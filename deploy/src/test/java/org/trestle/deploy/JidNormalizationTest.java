@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 

@@ -10,9 +10,10 @@ import org.trestle.admin.certificates.NodeCertificates;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
+import org.trestle.base.address.IpNetwork;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.node.ClusterNode;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 import org.trestle.feature.edge.admin.EdgeService;
 import org.trestle.feature.turn.ClusterRelayRegistry;
@@ -46,7 +47,6 @@ import org.trestle.runtime.process.ReverseOrderCloser;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.XmppServer;
-import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;
 
 /** Builds a node's services, XMPP and the TURN relay, and their certificates. */

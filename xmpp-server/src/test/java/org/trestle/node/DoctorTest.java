@@ -20,8 +20,9 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.callbridge.HandshakeResult;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
@@ -44,7 +45,6 @@ import org.trestle.turn.probe.RelayProbeResult.Outcome;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * The doctor's first line names each problem that operators of the legacy product had to find with three consoles and a

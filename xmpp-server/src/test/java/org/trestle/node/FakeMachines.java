@@ -8,12 +8,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.MachineRecovery;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.feature.turn.ClusterRelayProber;
 import org.trestle.feature.turn.ClusterRelayRegistry;
 import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
@@ -30,7 +31,6 @@ import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
-import org.trestle.turn.stun.TransportAddress;
 
 /** A fake relay that follows commands; its users and keys are real. */
 final class FakeTurn implements TurnAdminOperations {

@@ -2,7 +2,7 @@ package org.trestle.node;
 
 import java.time.Duration;
 import java.time.Instant;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /** A clock that never advances. */
 final class FrozenTimers implements Timers {

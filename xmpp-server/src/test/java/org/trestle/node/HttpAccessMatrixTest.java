@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.AnonymousUsernames;
-import org.trestle.cluster.budget.AccessRule;
+import org.trestle.base.budget.AccessRule;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;

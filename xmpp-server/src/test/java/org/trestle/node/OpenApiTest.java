@@ -24,7 +24,7 @@ import org.trestle.admin.web.api.CommandRoute;
 import org.trestle.admin.web.api.OpenApiRoute;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.TestAdminAccounts;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.operations.web.JsonTree;
 import org.trestle.operations.web.TestHttpServer;
 import org.trestle.operations.web.v1.ApiV1OpenApiWriter;

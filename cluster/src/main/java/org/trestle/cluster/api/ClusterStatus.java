@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.NodeAddress;
 
 /**
  * This node's view of the cluster, including the age of that information. Also available on a node without quorum.

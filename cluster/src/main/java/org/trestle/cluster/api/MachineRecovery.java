@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.trestle.base.address.NodeAddress;
 
 /**
  * The operator's commands for a cluster whose machines were restored or moved. They need no quorum. Failures are

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.trestle.base.address.NodeAddress;
 
 /**
  * The operator's commands for cluster membership. Each is idempotent and, when repeated after a crash at any step,

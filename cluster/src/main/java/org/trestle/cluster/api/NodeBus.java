@@ -8,7 +8,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 
 /**
  * Sends frames directly between nodes, preserving the order of all frames from one event loop to one node. A frame that

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.trestle.base.address.NodeAddress;
 
 /**
  * The operator's commands for a cluster that has lost its quorum together with a site. In a <em>takeover</em>, the

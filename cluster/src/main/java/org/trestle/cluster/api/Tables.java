@@ -7,8 +7,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
 
 /**
  * The replicated tables: domains, call bridges, users and settings. Writes go through the leader and complete after a

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Sends the frames of one event loop to other nodes, and hands undeliverable frames back to the application. Used only

@@ -2,9 +2,9 @@ package org.trestle.cluster.bus;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBuf;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
 
 /** Charges the frames that all event loops keep for all other nodes to one budget of direct memory. Thread-safe. */
 final class FrameMemoryBudget {

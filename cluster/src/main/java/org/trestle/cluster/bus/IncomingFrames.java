@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Receives the frames from one node and delivers each frame once and in order, whichever connection it arrives on.

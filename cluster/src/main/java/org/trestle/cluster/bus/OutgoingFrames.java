@@ -7,8 +7,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
 
 /**
  * The frames that one event loop sends to one node, for as long as neither the sending nor the receiving node starts a

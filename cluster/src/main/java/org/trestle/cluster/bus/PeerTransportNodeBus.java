@@ -27,12 +27,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.NodeMemory;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.NodeMemory;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.liveness.MemberEpochView;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**

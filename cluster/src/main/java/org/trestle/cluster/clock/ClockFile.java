@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
 
 /** Keeps a node's {@link SavedTime} in its data directory. Thread-safe. */
 public final class ClockFile {

@@ -11,7 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * A node's cluster time. It advances with the monotonic clock, and is corrected only towards a time that a majority of

@@ -3,8 +3,8 @@ package org.trestle.cluster.liveness;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Finds the members that answer pings but apply log entries late, for example because of a slow disk, so that logins

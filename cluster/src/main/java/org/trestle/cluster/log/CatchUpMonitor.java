@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /** Observes a log while something waits for its node to catch up. Thread-safe. */
 public final class CatchUpMonitor {

@@ -7,7 +7,7 @@ import org.trestle.cluster.api.NodeId;
 /**
  * The current status of the log.
  *
- * @param lastQuorumContact the {@link org.trestle.cluster.time.Timers#nanos} of this node's last known quorum contact: a
+ * @param lastQuorumContact the {@link org.trestle.base.time.Timers#nanos} of this node's last known quorum contact: a
  *     leader was acknowledged by a quorum, or a follower heard from a leader that had one
  * @param handedOver the last term in which this node transferred leadership, or 0 if it never did
  */

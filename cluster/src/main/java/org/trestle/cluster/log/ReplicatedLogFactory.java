@@ -2,8 +2,8 @@ package org.trestle.cluster.log;
 
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /** Opens replicated logs. This is the only public type of a log implementation. */

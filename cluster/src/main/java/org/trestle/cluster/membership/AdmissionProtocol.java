@@ -2,9 +2,9 @@ package org.trestle.cluster.membership;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /** The messages with which a joining node requests admission from a member. */
 public final class AdmissionProtocol {

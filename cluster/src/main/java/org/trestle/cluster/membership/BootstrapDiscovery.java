@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * The result of asking the other initial nodes whether a cluster already exists. A new node may bootstrap a cluster

@@ -10,11 +10,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 
 /**

@@ -2,13 +2,13 @@ package org.trestle.cluster.membership;
 
 import java.time.Instant;
 import java.util.List;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.StoredInvite;
 

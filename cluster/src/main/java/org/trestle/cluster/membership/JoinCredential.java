@@ -2,8 +2,8 @@ package org.trestle.cluster.membership;
 
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.TlsCredential;

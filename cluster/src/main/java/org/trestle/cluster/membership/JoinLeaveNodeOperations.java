@@ -10,16 +10,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.LatestStoreWritePosition;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.CatchUpMonitor;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.takeover.StaleStateGuard;
-import org.trestle.cluster.time.Timers;
 
 /**
  * The operations that the membership procedures need from the local node. A membership is the node's ID, key, log and

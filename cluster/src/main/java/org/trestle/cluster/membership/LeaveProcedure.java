@@ -16,11 +16,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 

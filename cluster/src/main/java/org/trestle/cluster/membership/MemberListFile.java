@@ -6,9 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.disk.DurableFiles;
 
 /**
  * Stores the last known list of members in a file next to the Raft log. A starting node uses it to find the other

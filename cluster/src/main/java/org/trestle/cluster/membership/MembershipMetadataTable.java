@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The rows of the replicated table {@value #TABLE}, which holds the cluster's membership metadata. These rows belong to

@@ -7,10 +7,10 @@ import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.pki.NodeIdentity;
-import org.trestle.cluster.time.Timers;
 
 /** Repairs the membership directories at startup, before anything is opened, if a procedure was interrupted. */
 public final class MembershipRecovery {

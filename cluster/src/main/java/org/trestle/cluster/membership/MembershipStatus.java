@@ -2,8 +2,8 @@ package org.trestle.cluster.membership;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The membership status that a cluster reports for a node.

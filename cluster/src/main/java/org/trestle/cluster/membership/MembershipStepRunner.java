@@ -9,9 +9,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.MembershipException;
-import org.trestle.cluster.time.Timers;
 
 /** Runs the steps of a procedure in sequence on the file I/O thread and reports their progress to the operator. */
 final class MembershipStepRunner {

@@ -2,7 +2,7 @@ package org.trestle.cluster.membership;
 
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.TlsCredential;
 

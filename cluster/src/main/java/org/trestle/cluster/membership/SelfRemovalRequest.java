@@ -3,7 +3,7 @@ package org.trestle.cluster.membership;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 

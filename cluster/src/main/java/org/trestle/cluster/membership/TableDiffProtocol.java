@@ -7,9 +7,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The protocol that finds the rows of a joining node that the cluster lacks or stores with another value, so that

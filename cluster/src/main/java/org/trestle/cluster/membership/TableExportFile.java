@@ -13,13 +13,13 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.budget.BoundedExecutors;
-import org.trestle.cluster.disk.DurableFiles;
 
 /**
  * The copy of the tables that a node keeps when it leaves its cluster, excluding that cluster's own metadata. The copy

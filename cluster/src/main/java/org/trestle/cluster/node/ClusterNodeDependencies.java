@@ -5,6 +5,7 @@ import io.netty.channel.EventLoop;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.membership.TrustBundleStore;
@@ -12,7 +13,6 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateMachineTables;
-import org.trestle.cluster.time.Timers;
 
 /**
  * The components that a node keeps when it joins or leaves a cluster.

@@ -3,7 +3,7 @@ package org.trestle.cluster.node;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.log.LogTuning;

@@ -8,9 +8,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
 
 /**
  * Delegates to the bus of the cluster to which the node currently belongs. While the node switches clusters, all other

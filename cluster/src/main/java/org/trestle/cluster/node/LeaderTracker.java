@@ -6,11 +6,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ObservedLeaderChange;
 import org.trestle.cluster.api.ObservedLeaderChange.StepDownReason;
 import org.trestle.cluster.log.LogStatus;
-import org.trestle.cluster.time.Timers;
 
 /** Tracks the leader changes that this node observes. Written on the log's thread. */
 final class LeaderTracker {

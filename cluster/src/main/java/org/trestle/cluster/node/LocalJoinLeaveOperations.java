@@ -21,6 +21,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
@@ -30,7 +32,6 @@ import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.MembershipException;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.CatchUpMonitor;
@@ -54,7 +55,6 @@ import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.cluster.state.StateMeters;
 import org.trestle.cluster.takeover.StaleStateGuard;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
 
 /** Reads and atomically replaces small files that only their owner may read. */
 final class KeyFiles {

@@ -9,8 +9,8 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.transport.NodeIdSubjectAltName;
 import org.trestle.cluster.transport.TransportIdentity;
 

@@ -7,9 +7,9 @@ import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.transport.NodeIdSubjectAltName;
 import org.trestle.cluster.transport.TransportIdentity;
 

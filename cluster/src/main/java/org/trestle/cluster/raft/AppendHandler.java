@@ -8,8 +8,8 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.storage.StorageException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.CatchUpProgress;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Handles append requests from the leader. It validates each request with {@link RaftSafetyGuards}, and flushes the

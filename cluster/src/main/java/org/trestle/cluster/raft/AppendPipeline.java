@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.LogException;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Lets the leader send new entries to a distant member at once. Atomix alone sends at most two append requests of 32 KiB

@@ -33,6 +33,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.CatchUpProgress;
@@ -46,7 +47,6 @@ import org.trestle.cluster.log.MemberTopology;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.log.StateMachine;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.SuspendableTransport;
 

@@ -6,13 +6,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.StateMachine;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**

@@ -15,10 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.log.LogTuning;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Batches this node's commands. One batch is in flight at a time, or several if members are distant. The commands

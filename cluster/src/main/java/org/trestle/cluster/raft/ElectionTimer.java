@@ -10,7 +10,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * Ensures that a follower always has exactly one election timer. Atomix drops the timer permanently if it fires while

@@ -8,7 +8,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * Schedules a leader's heartbeats. A crashed process is detected by its closed connections, so heartbeats only need to

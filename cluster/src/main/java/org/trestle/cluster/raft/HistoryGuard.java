@@ -22,13 +22,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.log.Divergence;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.raft.CommittedHistory.Span;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogTuning;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Makes a follower start an election before the election timeout if the leader refuses connections or its messages

@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.log.MemberTopology.LeaderRank;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Transfers leadership without an election timeout. The leader commits its entries, steps down, tells the voters that

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.LogStatus;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Builds the current status of the log. Its indexes are command numbers as the state machine counts them, not Raft log

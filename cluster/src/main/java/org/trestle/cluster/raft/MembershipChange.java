@@ -22,11 +22,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.CatchUpMonitor;
 import org.trestle.cluster.log.CatchUpProgress;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Changes the Raft configuration: adds this node as a voter, or removes a member. Each step is retried until its effect

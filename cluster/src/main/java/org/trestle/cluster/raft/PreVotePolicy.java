@@ -14,8 +14,8 @@ import io.atomix.storage.journal.Indexed;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.LogTuning;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Decides whether to grant pre-votes and votes. They are refused while there is a healthy leader, so that a returning

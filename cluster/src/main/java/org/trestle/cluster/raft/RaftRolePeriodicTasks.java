@@ -2,8 +2,8 @@ package org.trestle.cluster.raft;
 
 import io.atomix.protocols.raft.impl.RaftContext;
 import java.time.Duration;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.LogException;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Periodic tasks that correct Atomix's behavior through reflection: they keep the election timer and the heartbeats

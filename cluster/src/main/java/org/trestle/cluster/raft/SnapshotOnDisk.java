@@ -20,7 +20,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.log.StateMachine;
 
 /**

@@ -2,7 +2,7 @@ package org.trestle.cluster.raft;
 
 import io.atomix.protocols.raft.impl.RaftContext;
 import java.time.Duration;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * Makes a witness stand for election when a candidate lacks entries that it has. The witness may be the only survivor

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.LatencyHistogram;
+import org.trestle.base.budget.LatencyHistogram;
 
 /**
  * Records how long this node's commands take to be committed and applied. Recording begins when the metric is

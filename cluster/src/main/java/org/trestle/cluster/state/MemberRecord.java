@@ -1,6 +1,6 @@
 package org.trestle.cluster.state;
 
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**

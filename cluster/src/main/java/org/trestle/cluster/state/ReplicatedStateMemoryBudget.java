@@ -9,13 +9,13 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
 
 /**
  * Counts the size of the replicated state and decides whether it may grow. Each member records in the state how many

@@ -5,9 +5,9 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.Varint;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.io.Varint;
 
 /** The encodings shared by commands and snapshots. Readers check every length before allocating memory. */
 final class StateEncoding {

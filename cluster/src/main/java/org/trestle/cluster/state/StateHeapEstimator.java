@@ -1,10 +1,10 @@
 package org.trestle.cluster.state;
 
+import org.trestle.base.budget.HeapPlan;
+import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.budget.HeapPlan;
-import org.trestle.cluster.budget.LimitedResource;
 
 /**
  * Estimates the heap usage of the state and how much state a node can hold. The constants were measured. The state

@@ -9,10 +9,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.CommandInFlightException;
-import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
@@ -20,8 +22,6 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.log.ReplicatedLog;
 
 /**

@@ -5,8 +5,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.ResourceBudget;
 
 /**
  * Publishes the size and limit of the replicated state and of each {@link StateQuotaCategory} as a budget, which gives them

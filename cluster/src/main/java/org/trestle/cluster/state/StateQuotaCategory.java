@@ -1,7 +1,7 @@
 package org.trestle.cluster.state;
 
+import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.LatestStoreWritePosition;
-import org.trestle.cluster.budget.LimitedResource;
 
 /**
  * A kind of content in the replicated state, with its quota (share) of the state's memory limit. As the state fills up,

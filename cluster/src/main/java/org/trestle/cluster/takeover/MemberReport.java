@@ -1,9 +1,9 @@
 package org.trestle.cluster.takeover;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.log.LastEntry;
 
 /**

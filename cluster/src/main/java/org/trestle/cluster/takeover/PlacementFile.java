@@ -5,11 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.disk.DurableFiles;
 
 /**
  * Stores the members' placements beside the Raft log. A node that starts without a quorum has applied only its last

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.pki.SignedStatement;
 import org.trestle.cluster.transport.TransportIdentity;
 

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * The message that tells a member of a superseded cluster about the takeover, and invites it to the new cluster. The

@@ -6,10 +6,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Background work on the replicated state that any one node can do, such as deleting expired rows. The leader acts first.

@@ -1,7 +1,7 @@
 package org.trestle.cluster.transport;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 
 /** Formats failures for the peer or the operator. */
 final class ErrorMessageFormatter {

@@ -18,7 +18,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /** The server side of a joining node's connection. It handles one short request and then closes. */
 final class InboundJoinHandler extends ChannelInboundHandlerAdapter implements FrameSink {

@@ -18,8 +18,8 @@ import java.util.function.Function;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
-import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
 /** Sends single requests to a member on behalf of a joining node. Thread-safe. */

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /** Admits joining nodes while the policy allows it, with a concurrency limit and a rate limit. Thread-safe. */
 final class JoiningNodeAdmission {

@@ -15,11 +15,11 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Implements {@link PeerTransport} over TCP with mutual TLS 1.3. It communicates only with nodes that have a

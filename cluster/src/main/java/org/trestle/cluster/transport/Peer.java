@@ -1,7 +1,7 @@
 package org.trestle.cluster.transport;
 
 import java.util.concurrent.atomic.AtomicLong;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**

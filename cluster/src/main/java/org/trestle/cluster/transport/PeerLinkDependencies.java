@@ -36,8 +36,8 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.Timers;
 
 /** The state shared by all links of one transport. */
 final class PeerLinkDependencies {

@@ -10,9 +10,9 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**
@@ -85,7 +85,7 @@ public interface PeerTransport {
     void addresses(Map<NodeId, NodeAddress> addressBook);
 
     /**
-     * Returns the {@link org.trestle.cluster.time.Timers#nanos} of the last byte from that node, or 0 if there was
+     * Returns the {@link org.trestle.base.time.Timers#nanos} of the last byte from that node, or 0 if there was
      * none.
      */
     long lastHeard(NodeId node);

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.io.AcceptBackoff;
-import org.trestle.cluster.io.AcceptBackoffHandler;
+import org.trestle.base.io.AcceptBackoff;
+import org.trestle.base.io.AcceptBackoffHandler;
 
 /** Binds the cluster port and passes every connection to a {@link SniSelector}. */
 final class PortListener {

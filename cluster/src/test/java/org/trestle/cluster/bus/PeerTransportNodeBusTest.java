@@ -27,16 +27,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.time.SimTimers;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.liveness.MemberEpochView;
 import org.trestle.cluster.sim.SimNetwork;
 import org.trestle.cluster.sim.SimProcess;
-import org.trestle.cluster.sim.SimTimers;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /** Tests the bus on a lossy network, with simulated time. */

@@ -22,12 +22,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.base.time.SimTimers;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.sim.SimTimers;
-import org.trestle.cluster.time.Timers;
 
 /** Members with wrong wall clocks, on simulated time. */
 final class ClusterClockTest {

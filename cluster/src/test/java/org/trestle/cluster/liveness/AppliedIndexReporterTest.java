@@ -22,10 +22,10 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.sim.SimTimers;
 import org.trestle.cluster.transport.PeerTransport;
 
 final class AppliedIndexReporterTest {

@@ -22,11 +22,11 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SystemTimers;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.SystemTimers;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 

@@ -7,11 +7,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ObservedLeaderChange;
 import org.trestle.cluster.api.ObservedLeaderChange.StepDownReason;
 import org.trestle.cluster.log.LogStatus;
-import org.trestle.cluster.sim.SimTimers;
 
 /** Tests how a node reports leader changes. */
 final class LeaderTrackerTest {

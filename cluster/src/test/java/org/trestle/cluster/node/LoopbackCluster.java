@@ -20,10 +20,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SystemTimers;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.clock.ClockFile;
@@ -31,8 +33,6 @@ import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.raft.AtomixLogFactory;
-import org.trestle.cluster.time.SystemTimers;
-import org.trestle.cluster.time.Timers;
 
 /** Starts complete nodes on loopback, each with its own address in 127.0.0.0/8. */
 final class LoopbackCluster implements AutoCloseable {

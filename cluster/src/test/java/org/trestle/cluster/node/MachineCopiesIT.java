@@ -21,13 +21,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.MembershipException;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
-import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.testing.Directories;
 
 /** Restores, clones and moves the machines of a cluster, and repairs it with the commands that its status names. */

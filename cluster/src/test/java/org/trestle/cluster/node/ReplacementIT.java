@@ -12,9 +12,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.MembershipException;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /** No node is ever listed twice after it loses its disk, moves, or returns after its removal. */

@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
@@ -48,7 +49,6 @@ import org.trestle.cluster.state.MemberStatusListener;
 import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.SuspendableTransport;
 

@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.MemberTopology;
@@ -20,7 +21,6 @@ import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.sim.SimNetwork;
 import org.trestle.cluster.sim.SimProcess;
-import org.trestle.cluster.sim.SimTimers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**

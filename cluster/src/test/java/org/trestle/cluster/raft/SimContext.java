@@ -10,8 +10,8 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.sim.SimProcess;
-import org.trestle.cluster.time.Timers;
 
 /** Runs one of Atomix's threads as sequential tasks of a simulated process, which stop when it is killed. */
 public final class SimContext extends AbstractThreadContext {

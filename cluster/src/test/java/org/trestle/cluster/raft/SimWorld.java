@@ -3,8 +3,8 @@ package org.trestle.cluster.raft;
 import java.time.Duration;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.sim.SimProcess;
-import org.trestle.cluster.sim.SimTimers;
 
 /** The current simulation's clock and random generator, for the classes that {@link SimulatedTime} loads. */
 final class SimWorld {

@@ -2,7 +2,7 @@ package org.trestle.cluster.sim;
 
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;

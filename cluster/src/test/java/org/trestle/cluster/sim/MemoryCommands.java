@@ -5,11 +5,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.sim.MemoryDisk.Kind;
 import org.trestle.cluster.sim.MemoryDisk.Request;
-import org.trestle.cluster.time.Timers;
 
 /** Sends this node's commands to the leader, and retries until they are applied locally or time out. */
 final class MemoryCommands {

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
@@ -26,7 +27,6 @@ import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.sim.MemoryDisk.Entry;
 import org.trestle.cluster.sim.MemoryDisk.Kind;
 import org.trestle.cluster.sim.MemoryDisk.Request;
-import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /** One node of the in-memory engine; see {@link MemoryEngine}. It follows Raft (Ongaro and Ousterhout, 2014). */

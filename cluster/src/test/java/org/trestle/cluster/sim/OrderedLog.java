@@ -11,13 +11,13 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Gives the in-memory engine the contract of the real log for the commands of one node. They take effect in the order of

@@ -9,7 +9,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerTransport;
 

@@ -5,7 +5,8 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.SimTimers;
+import org.trestle.base.time.Timers;
 
 /**
  * One process of a simulated node. Its timers and messages are deferred while it is frozen (as by SIGSTOP; the clock

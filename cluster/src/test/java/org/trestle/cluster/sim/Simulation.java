@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;

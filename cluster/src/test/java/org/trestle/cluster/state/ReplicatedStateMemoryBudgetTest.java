@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
 /** The state does not grow beyond its members' memory limit, and admits every change that shrinks it. */

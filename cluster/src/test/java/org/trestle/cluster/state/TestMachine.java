@@ -6,8 +6,8 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /** A state machine without a log. Commands are applied directly, one per entry. */

@@ -9,12 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.sim.SimTimers;
 
 final class ClusterTaskTest {
     private static final NodeId SELF = new NodeId("0000000000000001");

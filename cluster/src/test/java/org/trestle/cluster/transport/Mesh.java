@@ -15,12 +15,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SystemTimers;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
-import org.trestle.cluster.time.SystemTimers;
-import org.trestle.cluster.time.Timers;
 
 /** Transports of one cluster on this machine's loopback, for tests. */
 final class Mesh implements AutoCloseable {

@@ -32,9 +32,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.SystemTimers;
 
 final class OneWayMessagesTest {
     private final Mesh mesh = new Mesh();

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /** A clock that advances only when a test moves it, and that records the requested delays. */
 final class RecordingTimers implements Timers {

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**

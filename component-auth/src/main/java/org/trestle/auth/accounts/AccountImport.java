@@ -11,16 +11,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
-import org.trestle.auth.prep.SaslPrep;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.prep.SaslPrep;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate;
 
 /**

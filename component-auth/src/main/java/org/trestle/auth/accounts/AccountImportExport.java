@@ -10,16 +10,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.BoundedExecutors;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate;
 
 /** Creates accounts in batches from the credentials of another server, and reads credentials for an export. Thread-safe. */

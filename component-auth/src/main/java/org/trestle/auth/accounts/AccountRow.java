@@ -3,9 +3,9 @@ package org.trestle.auth.accounts;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * An account's row in the table {@code users}: one byte of flags, followed by the SCRAM keys. If the account has an

@@ -2,9 +2,9 @@ package org.trestle.auth.accounts;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The status that determines whether an account may log in.

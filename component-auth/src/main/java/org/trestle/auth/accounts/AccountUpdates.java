@@ -13,15 +13,15 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.error.ErrorCategory;
 
 /** Changes and deletes existing accounts. The methods implement those of {@link Accounts} and {@link Credentials}. Thread-safe. */
 final class AccountUpdates {

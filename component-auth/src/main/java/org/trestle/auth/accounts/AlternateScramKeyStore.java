@@ -2,11 +2,11 @@ package org.trestle.auth.accounts;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores a second set of SCRAM keys ({@link ScramKeys#alternate}) for the few passwords that different clients

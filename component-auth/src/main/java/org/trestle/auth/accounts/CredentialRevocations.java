@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.fast.FastTokenStore;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
 

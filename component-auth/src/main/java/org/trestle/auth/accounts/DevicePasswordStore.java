@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.DevicePassword;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
 

@@ -5,11 +5,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /** Records which accounts belong to entries of an external directory, which then checks their passwords. Thread-safe. */
 public final class ExternalAccountStore {

@@ -16,7 +16,7 @@ import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
 import org.trestle.auth.csv.PasswordFieldCheck;
 import org.trestle.auth.csv.TextDecoder;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /**
  * The accounts and the invalid lines in a CSV file of addresses and passwords. Error messages never quote a line,

@@ -2,11 +2,11 @@ package org.trestle.auth.accounts;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * An account's last login and logout, as recorded in the cluster. The last few seconds are lost if a node fails.

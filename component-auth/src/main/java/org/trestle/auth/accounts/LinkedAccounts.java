@@ -5,10 +5,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
 
 /**

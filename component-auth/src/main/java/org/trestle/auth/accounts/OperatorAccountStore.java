@@ -6,16 +6,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.error.ErrorCategory;
 
 /**
  * Stores the management accounts. They have their own table, because older nodes treat every row of {@code users} as an

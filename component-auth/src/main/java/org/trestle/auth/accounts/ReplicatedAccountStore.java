@@ -14,23 +14,23 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.fast.FastTokenStore;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.DevicePassword;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.error.ErrorCategory;
 
 /** Stores accounts in the replicated table {@code users}, which maps a bare JID to an {@link AccountRow}. */
 public final class ReplicatedAccountStore implements Accounts, Credentials {

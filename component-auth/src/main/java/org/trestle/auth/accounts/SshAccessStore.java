@@ -3,12 +3,12 @@ package org.trestle.auth.accounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores which management accounts may log in over SSH, and their public keys. An account has SSH access if it has a

@@ -1,6 +1,6 @@
 package org.trestle.auth.attempts;
 
-import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.base.budget.LimitedRate;
 
 /**
  * The rate limits for failed logins on one node.

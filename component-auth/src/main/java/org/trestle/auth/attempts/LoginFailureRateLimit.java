@@ -1,8 +1,8 @@
 package org.trestle.auth.attempts;
 
 import java.time.Duration;
-import org.trestle.cluster.budget.LimitedRate;
-import org.trestle.cluster.budget.RateLimit;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 
 /**
  * A rate limit for failures, as a burst size and a recovery time.

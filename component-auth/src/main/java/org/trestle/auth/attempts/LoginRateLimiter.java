@@ -4,8 +4,8 @@ import java.net.InetAddress;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.RateLimit;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.RateLimit;
 
 /**
  * Rate-limits failed logins on one node. Successful logins are not counted. Nonexistent accounts are treated like real

@@ -1,7 +1,7 @@
 package org.trestle.auth.callbridge;
 
-import org.trestle.cluster.error.CategorizedFailure;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.CategorizedFailure;
+import org.trestle.base.error.ErrorCategory;
 
 /** A call bridge command failed. The message says what failed, why, and which command to run next. */
 public final class CallBridgeException extends Exception implements CategorizedFailure {

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.error.ErrorCategory;
 
 /** Stores call bridges in the replicated table {@code callbridges}, which maps a name to its secret. */
 public final class ReplicatedCallBridgeStore implements CallBridges {

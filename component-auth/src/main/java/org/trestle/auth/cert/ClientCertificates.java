@@ -21,7 +21,7 @@ import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /**
  * Validates client certificates for login (XEP-0178). A certificate must chain to one of the configured CAs. Revocation

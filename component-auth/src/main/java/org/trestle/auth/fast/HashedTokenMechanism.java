@@ -3,8 +3,8 @@ package org.trestle.auth.fast;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.keys.Hmac;
 import org.trestle.auth.scram.ChannelBindings;
+import org.trestle.base.crypto.Hmac;
 
 /** The SASL mechanisms for FAST tokens (draft-schmaus-kitten-sasl-ht), strongest first. */
 public enum HashedTokenMechanism {

@@ -21,7 +21,7 @@ import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 
 /**
  * Connects to the servers of one directory. Each operation has its own connection, so that a user's bind never affects

@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /**
  * Where and how users and groups are found in a directory.

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /**
  * The SASL mechanism EXTERNAL (RFC 4422 appendix A), which authenticates a client by its certificate as in XEP-0178

@@ -15,8 +15,8 @@ import org.trestle.auth.fast.FastToken;
 import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.fast.HashedTokenMechanism;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.ChannelBindings;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /**
  * The part of one SASL2 login that concerns FAST (XEP-0484): it verifies a token, and issues, rotates or invalidates

@@ -6,9 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.auth.scram.PlaintextPasswordVerifier;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /** PLAIN (RFC 4616). The password goes through the same derivation whether the account exists or not. */
 final class PlainExchange implements SaslExchange {

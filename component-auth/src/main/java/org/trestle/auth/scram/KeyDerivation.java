@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
-import org.trestle.auth.prep.SaslPrep;
+import org.trestle.base.prep.SaslPrep;
 
 /**
  * Derives keys from passwords (PBKDF2) on its own threads, because each derivation takes a millisecond or more. The

@@ -2,7 +2,7 @@ package org.trestle.auth.scram;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import org.trestle.auth.keys.Hmac;
+import org.trestle.base.crypto.Hmac;
 
 /** The hash functions of SCRAM (RFC 5802, RFC 7677, and SHA-512 in the same way) that accounts have keys for. */
 public enum ScramHash {

@@ -6,10 +6,10 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.ScramReply.Proven;
 import org.trestle.auth.scram.ScramReply.Refused;
 import org.trestle.auth.scram.ScramReply.ServerFirst;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /**
  * The server side of one SCRAM exchange (RFC 5802 section 5): {@link #first}, then {@link #last}. It never blocks and

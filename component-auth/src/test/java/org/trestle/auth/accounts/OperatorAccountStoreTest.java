@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.sim.LocalTables;
 
 final class OperatorAccountStoreTest {

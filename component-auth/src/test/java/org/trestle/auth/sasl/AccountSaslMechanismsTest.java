@@ -28,12 +28,12 @@ import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
-import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.sasl.SaslStep.Challenge;
 import org.trestle.auth.sasl.SaslStep.Failure;
 import org.trestle.auth.sasl.SaslStep.Success;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.ScramKeys;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /** Tests which mechanisms are offered, and who can authenticate with them. */
 @Tag("slow")

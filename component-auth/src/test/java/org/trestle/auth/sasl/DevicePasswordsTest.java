@@ -26,8 +26,8 @@ import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.scram.DevicePassword;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.error.ErrorCategory;
 
 @Tag("slow")
 final class DevicePasswordsTest extends MechanismsHarness {

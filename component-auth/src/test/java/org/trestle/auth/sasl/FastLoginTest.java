@@ -25,7 +25,7 @@ import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.fast.FastToken;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.keys.ClusterKey;
-import org.trestle.auth.keys.Hmac;
+import org.trestle.base.crypto.Hmac;
 
 /** Tests the life cycle of FAST tokens (XEP-0484). */
 final class FastLoginTest extends MechanismsHarness {

@@ -16,8 +16,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 
 final class KeyDerivationTest {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);

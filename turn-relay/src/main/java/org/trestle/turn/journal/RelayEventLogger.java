@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayEventListener;

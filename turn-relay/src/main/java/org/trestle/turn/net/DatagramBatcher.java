@@ -3,7 +3,7 @@ package org.trestle.turn.net;
 import io.netty.channel.IoEventLoop;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * The receive memory and the send queue of one event loop, shared by all of its UDP sockets. Datagrams received during

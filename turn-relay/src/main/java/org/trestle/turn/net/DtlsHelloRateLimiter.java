@@ -1,7 +1,7 @@
 package org.trestle.turn.net;
 
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.NetworkRateLimiter;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Limits the rate of DTLS ClientHello messages on one event loop. Processing one costs as much as a dozen ordinary

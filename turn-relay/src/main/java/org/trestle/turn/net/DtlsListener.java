@@ -7,9 +7,9 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.Transport;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Serves the DTLS clients (RFC 7350) of one UDP port on one event loop. It keeps no state for a client until the client

@@ -15,12 +15,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelaySocket;
 import org.trestle.turn.relay.RelaySockets;
 import org.trestle.turn.relay.TcpRelayListenSocket;
-import org.trestle.turn.stun.AddressFamily;
-import org.trestle.turn.stun.TransportAddress;
 
 /** The peer-facing sockets of one event loop. */
 final class EpollRelaySockets implements RelaySockets {

@@ -5,7 +5,7 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * A PROXY protocol header of version 1 (text) or 2 (binary), which identifies the client behind a proxy.

@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PerAddressLimiter;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Limits the number of connections, in total and per address. All event loops share one instance. Thread-safe and

@@ -23,9 +23,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.CrossLoopRequestForwarder;
 import org.trestle.turn.relay.Relay;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * One event loop of the relay and all state that belongs to it. Except for the getters, methods must be called only on

@@ -26,11 +26,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.CrossLoopRequestForwarder;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelaySockets;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * A running TURN server: its event loops, their ports, and one {@link Relay} per loop. Thread-safe.

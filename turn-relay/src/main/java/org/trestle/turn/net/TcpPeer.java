@@ -2,8 +2,8 @@ package org.trestle.turn.net;
 
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PeerConnection;
-import org.trestle.turn.stun.TransportAddress;
 
 /** A peer's TCP connection (RFC 6062). It is not read until it is spliced to a client's connection. */
 final class TcpPeer implements PeerConnection {

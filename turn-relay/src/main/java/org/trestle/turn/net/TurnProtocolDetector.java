@@ -8,9 +8,9 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.Transport;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Detects whether a connection begins with a PROXY header (required from configured proxies), TLS or TURN, and then

@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.PeerConnection;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.relay.TurnClientTransport;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * One event loop's socket on a client-facing UDP port. For each datagram, it looks up the object that represents the

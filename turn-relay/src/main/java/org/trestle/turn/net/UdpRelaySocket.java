@@ -4,9 +4,9 @@ import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelaySocket;
-import org.trestle.turn.stun.TransportAddress;
 
 /** The UDP socket of a relayed transport address, which exchanges datagrams with peers. */
 @SuppressWarnings("ReferenceEquality") // The relay reuses one address object per peer, so identity suffices.

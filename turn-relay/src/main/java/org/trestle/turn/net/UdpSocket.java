@@ -16,7 +16,7 @@ import java.io.UncheckedIOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /** A UDP socket that receives and sends in batches. Must be called only on its event loop. */
 @SuppressWarnings("ReferenceEquality") // The reused receive buffer is deliberately compared by identity.

@@ -5,11 +5,11 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.BandwidthLimiter;
 import org.trestle.turn.relay.PerAddressLimiter;
 import org.trestle.turn.relay.RelayQuotas;
 import org.trestle.turn.relay.RelayRefusal;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Enforces the allocation and bandwidth quotas of accounts and client addresses. An entry exists only while its account

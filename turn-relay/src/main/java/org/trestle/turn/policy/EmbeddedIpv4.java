@@ -1,6 +1,6 @@
 package org.trestle.turn.policy;
 
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Extracts the IPv4 address that some IPv6 address forms embed. The peer rules must check that address too, because a

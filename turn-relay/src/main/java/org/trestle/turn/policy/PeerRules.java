@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.IpNetwork;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PeerPolicy;
 import org.trestle.turn.relay.RelayPortUsage;
-import org.trestle.turn.stun.AddressFamily;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Decides which peer addresses TURN clients may reach. The first matching rule applies:

@@ -1,8 +1,8 @@
 package org.trestle.turn.policy;
 
 import java.net.InetAddress;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PeerPolicy;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * The address and relay port range of a relay in the cluster.

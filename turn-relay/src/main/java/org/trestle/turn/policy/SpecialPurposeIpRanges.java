@@ -2,6 +2,7 @@ package org.trestle.turn.policy;
 
 import java.util.Arrays;
 import java.util.List;
+import org.trestle.base.address.IpNetwork;
 
 /**
  * The networks that a relay on the public Internet has no reason to reach: the IANA special-purpose address registries

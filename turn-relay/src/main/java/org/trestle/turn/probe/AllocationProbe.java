@@ -3,7 +3,7 @@ package org.trestle.turn.probe;
 import java.io.IOException;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Tests one TURN server of any vendor by creating an allocation and deleting it again. It relays no data, because that

@@ -2,7 +2,7 @@ package org.trestle.turn.probe;
 
 import java.io.IOException;
 import java.security.SecureRandom;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Creates allocations on two relays (or two on one relay), installs permissions for each other, and sends a packet in

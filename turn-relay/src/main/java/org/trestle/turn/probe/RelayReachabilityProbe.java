@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.probe.ProbeClient.ProbeFailedException;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Tests the path between this host and one relay: its listening ports, and a sample of its relay ports. Unlike {@link

@@ -1,11 +1,11 @@
 package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.AddressFamily;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.ErrorCode;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Handles Allocate requests: RFC 8656 section 7.2, with the checks in the specified order, RFC 6062 section 5.1 and RFC

@@ -3,10 +3,10 @@ package org.trestle.turn.relay;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.AddressFamily;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.ErrorCode;
 import org.trestle.turn.stun.StunMessage;
-import org.trestle.turn.stun.TransportAddress;
 
 /** A TURN allocation (RFC 8656 section 3.2). It is confined to the event loop of its relay. */
 public final class Allocation {

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.RelayCounters.Count;
-import org.trestle.turn.stun.AddressFamily;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Holds the allocations of one relay and manages their life cycle. */
 final class AllocationTable {

@@ -1,7 +1,7 @@
 package org.trestle.turn.relay;
 
 import java.util.List;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * A snapshot of an allocation.

@@ -1,7 +1,7 @@
 package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /** Decides whether this relay accepts new allocations, and selects an alternate server if it does not. Thread-safe. */
 public interface AlternateServers {

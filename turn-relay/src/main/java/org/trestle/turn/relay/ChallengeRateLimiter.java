@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Limits the rate of responses to unauthenticated UDP requests per source network, so that requests with a spoofed

@@ -4,15 +4,15 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.RelayCounters.Count;
-import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.KnownAttributes;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.TurnFraming;
 import org.trestle.turn.stun.XorAddress;
 

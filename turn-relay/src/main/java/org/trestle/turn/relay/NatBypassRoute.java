@@ -1,6 +1,6 @@
 package org.trestle.turn.relay;
 
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Maps the public address of a relay behind a 1:1 NAT to the private address on which its relayed ports are bound. Only

@@ -2,7 +2,7 @@ package org.trestle.turn.relay;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Lets allocations behind a 1:1 NAT reach each other even if the NAT does not support hairpinning. Traffic to the

@@ -1,7 +1,7 @@
 package org.trestle.turn.relay;
 
 import java.util.Arrays;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Limits the rate of events per source network (/24 for IPv4, /48 for IPv6). Source addresses may be spoofed, so the

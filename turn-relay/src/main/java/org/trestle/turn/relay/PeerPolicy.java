@@ -13,7 +13,7 @@ public interface PeerPolicy {
 
     /**
      * Checks whether clients may reach a peer. Returns null if they may, and otherwise the reason for the log. The
-     * address has the form used by {@link org.trestle.turn.stun.TransportAddress}.
+     * address has the form used by {@link org.trestle.base.address.TransportAddress}.
      *
      * <p>With {@link #ANY_PORT}, the check passes if at least one port of the address is allowed. A permission for such
      * an address still does not give access to its denied ports.

@@ -2,7 +2,7 @@ package org.trestle.turn.relay;
 
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Counts and limits a resource per client address. Only the first 64 bits of an IPv6 address count, because one

@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /** A permission to exchange data with one peer IP address for five minutes (RFC 8656 section 9). */
 final class Permission {

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntPredicate;
-import org.trestle.turn.stun.AddressFamily;
+import org.trestle.base.address.AddressFamily;
 
 /**
  * Tracks which ports of the relay port range are in use. All event loops share it; it is thread-safe and lock-free.

@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.AddressFamily;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * The ports reserved for a later Allocate request (RFC 8656 section 7.2, EVEN-PORT with the R bit). The first byte of a

@@ -1,7 +1,7 @@
 package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.AddressFamily;
+import org.trestle.base.address.AddressFamily;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunWriter;

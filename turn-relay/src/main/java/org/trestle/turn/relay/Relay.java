@@ -6,6 +6,7 @@ import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.KnownAttributes;
 import org.trestle.turn.stun.MessageIntegrity;
@@ -13,7 +14,6 @@ import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunFingerprint;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.TurnFraming;
 
 /**
@@ -289,7 +289,7 @@ public final class Relay {
     }
 
     /**
-     * Handles a datagram from a peer. The address has the form used by {@link org.trestle.turn.stun.TransportAddress}.
+     * Handles a datagram from a peer. The address has the form used by {@link org.trestle.base.address.TransportAddress}.
      * Takes ownership of {@code payload}, and may overwrite {@link #HEADROOM} bytes before its reader index, if
      * present, and 3 bytes after its writer index.
      */

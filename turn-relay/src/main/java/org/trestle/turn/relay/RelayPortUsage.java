@@ -1,6 +1,6 @@
 package org.trestle.turn.relay;
 
-import org.trestle.turn.stun.AddressFamily;
+import org.trestle.base.address.AddressFamily;
 
 /**
  * Reports which ports of the relay port range the relay currently has open. The answer is specific to a transport and

@@ -1,7 +1,7 @@
 package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /** The quotas per account and in total. All event loops share one instance. Thread-safe and non-blocking. */
 public interface RelayQuotas {

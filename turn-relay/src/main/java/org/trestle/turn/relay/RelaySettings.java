@@ -2,7 +2,7 @@ package org.trestle.turn.relay;
 
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * The settings of a relay, other than credentials and peer rules. Times are in seconds, and defaults are in

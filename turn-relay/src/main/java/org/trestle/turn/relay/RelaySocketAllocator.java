@@ -1,7 +1,7 @@
 package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.AddressFamily;
+import org.trestle.base.address.AddressFamily;
 
 /** Opens and closes sockets in the relay port range, and ensures that no port is leaked or assigned twice. */
 final class RelaySocketAllocator {

@@ -1,8 +1,8 @@
 package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.AddressFamily;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Creates the peer-facing sockets on the event loop of the calling relay. The relay chooses the ports

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Creates and verifies stateless nonces (RFC 8489 section 9.2). A nonce consists of a time slot number and an HMAC of

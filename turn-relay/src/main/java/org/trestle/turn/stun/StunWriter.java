@@ -2,6 +2,8 @@ package org.trestle.turn.stun;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Writes STUN messages, one at a time, into the caller's buffers: call {@code begin}, add attributes, and call

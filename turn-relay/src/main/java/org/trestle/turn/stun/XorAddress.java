@@ -1,6 +1,8 @@
 package org.trestle.turn.stun;
 
 import io.netty.buffer.ByteBuf;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 
 /**
  * Parses XOR-MAPPED-ADDRESS and similar attributes (RFC 8489 section 14.2) into primitive fields without allocating.

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.net.NetSettings.Kind;
 import org.trestle.turn.net.NetSettings.Listener;
 import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests that calls continue while a running relay gains and loses addresses. */
 @EnabledOnOs(OS.LINUX)

@@ -15,12 +15,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.NatBypassRoute;
 import org.trestle.turn.relay.NatBypassRoutes;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
 /**

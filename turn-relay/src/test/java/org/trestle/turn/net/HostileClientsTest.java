@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.net.NetCounters.Count;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests hostile client behavior over real sockets. The relay must still work after each case. */
 @EnabledOnOs(OS.LINUX)

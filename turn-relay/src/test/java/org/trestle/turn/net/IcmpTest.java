@@ -17,13 +17,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
 /**

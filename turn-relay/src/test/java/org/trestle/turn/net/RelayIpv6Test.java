@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Tests clients and peers over IPv6 sockets. Tests with this tag run in a separate JVM, because the others run with

@@ -8,6 +8,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.policy.AccountQuotas;
 import org.trestle.turn.relay.AlternateServers;
 import org.trestle.turn.relay.NonceSecret;
@@ -22,7 +23,6 @@ import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.PasswordAlgorithm;
-import org.trestle.turn.stun.TransportAddress;
 
 /** A relay on loopback that has one user and allows every peer. */
 final class TestRelay implements AutoCloseable {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.Consumer;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.MessageIntegrity;
@@ -18,7 +19,6 @@ import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
 /** A client of the test relay. */

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.RelayRefusal;
-import org.trestle.turn.stun.TransportAddress;
 
 final class AccountQuotasTest {
     private static final TransportAddress CLIENT = new TransportAddress(0, TransportAddress.ipv4(0x0a000001), 1);

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.IpNetwork;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PeerPolicy;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Tests the peers that a hostile client tries: each special-purpose range, each embedded IPv4 form and this host, with

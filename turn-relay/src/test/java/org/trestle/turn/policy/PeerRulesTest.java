@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.base.address.IpNetwork;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PeerPolicy;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests the entries of the attack table that concern the destinations of a relay. */
 final class PeerRulesTest {

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.policy.AccountQuotas;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Allocate and Refresh, RFC 8656 sections 7 and 8. */
 final class AllocateTest {

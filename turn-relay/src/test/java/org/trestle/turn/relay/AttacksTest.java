@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.IpNetwork;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.policy.AccountQuotas;
-import org.trestle.turn.policy.IpNetwork;
 import org.trestle.turn.policy.PeerRules;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Reproduces known attacks on other TURN servers. Each test is named after the advisory or the commit that fixed the

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.AddressFamily;
-import org.trestle.turn.stun.TransportAddress;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 
 /** In-memory sockets. Sent data is queued, and the test injects received data. */
 final class FakeSockets implements RelaySockets {

@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests that requests with many attributes always get a response (RFC 8489 section 6.3, RFC 8656 section 10.2). */
 final class LongRequestsTest {

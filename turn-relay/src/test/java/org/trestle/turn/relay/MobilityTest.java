@@ -11,10 +11,10 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.policy.AccountQuotas;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests clients that move to another five-tuple (RFC 8016), and requests that belong to another event loop. */
 final class MobilityTest {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
@@ -20,7 +21,6 @@ import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests with real credentials that the logged cause of each refusal states only what the request proves. */
 final class RefusalCausesTest {

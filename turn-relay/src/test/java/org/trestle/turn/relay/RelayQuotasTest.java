@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.AddressFamily;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.policy.AccountQuotas;
-import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests the allocation and bandwidth quotas per user, per allocation and in total. */
 final class RelayQuotasTest {

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assertions;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.policy.AccountQuotas;
-import org.trestle.turn.stun.TransportAddress;
 
 /** A relay with simulated sockets and time, and the helpers that tests need. */
 final class SimRelay {

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assertions;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.MessageIntegrity;
@@ -13,7 +14,6 @@ import org.trestle.turn.stun.PasswordAlgorithm;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 
 /** A TURN client on one leg. It follows the protocol unless a test makes it deviate. */
 final class SimTurnClient {

@@ -4,11 +4,11 @@ import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Assertions;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.MessageIntegrity;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
 /** A response from the relay, with accessors for assertions. */

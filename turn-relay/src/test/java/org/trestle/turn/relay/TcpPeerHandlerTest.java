@@ -10,10 +10,10 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunFingerprint;
 import org.trestle.turn.stun.StunMethod;
-import org.trestle.turn.stun.TransportAddress;
 
 /** TCP to the peer, RFC 6062. */
 final class TcpPeerHandlerTest {

@@ -10,6 +10,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 
 /** The sample messages of RFC 5769 section 2 and RFC 8489 appendix B.1. */
 final class VectorsTest {

@@ -8,11 +8,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.relay.TurnOptions;
-import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The configuration options under {@code trestle.edge}. A port is 0 if it is disabled.

@@ -12,9 +12,9 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
 

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.base.budget.NodeMemory;
 import org.trestle.edge.forward.Forwarder;
 import org.trestle.edge.forward.ForwarderSettings;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;

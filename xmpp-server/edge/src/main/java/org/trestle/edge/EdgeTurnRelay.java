@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.edge.forward.EdgeTurnRelayOperations;
 import org.trestle.edge.forward.RevokedLoginCache;
 import org.trestle.edge.protocol.EdgePolicy;
@@ -30,7 +31,6 @@ import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * The TURN relay of an edge. It accepts only credentials derived from the shared keys that the cluster's nodes have

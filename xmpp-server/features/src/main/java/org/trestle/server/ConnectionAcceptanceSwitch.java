@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 

@@ -7,11 +7,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.Executor;
 import org.trestle.auth.accounts.ExpiringAccounts;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.cluster.task.ClusterTask;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Deletes guest accounts when they expire, which ends their sessions on every node. A guest that

@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;

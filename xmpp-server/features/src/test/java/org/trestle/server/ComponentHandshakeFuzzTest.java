@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.trestle.cluster.time.SystemTimers;
+import org.trestle.base.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.feature.register.RegisterFeature;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 

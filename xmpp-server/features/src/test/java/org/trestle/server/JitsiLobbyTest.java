@@ -21,7 +21,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;

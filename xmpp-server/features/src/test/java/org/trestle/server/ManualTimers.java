@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
-import org.trestle.cluster.time.SystemTimers;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.SystemTimers;
+import org.trestle.base.time.Timers;
 
 /** A clock that advances only when the test advances it. */
 final class ManualTimers implements Timers {

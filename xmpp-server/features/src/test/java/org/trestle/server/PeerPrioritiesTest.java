@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 
 final class PeerPrioritiesTest {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.trestle.auth.accounts.AnonymousUsernames;
-import org.trestle.cluster.budget.ObjectShare;
+import org.trestle.base.budget.ObjectShare;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
 import org.trestle.feature.muc.admin.RoomCreationCommands;
 import org.trestle.feature.muc.admin.RoomModerationCommands;

@@ -18,7 +18,7 @@ import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
-import org.trestle.cluster.time.SystemTimers;
+import org.trestle.base.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.xmpp.policy.SessionLimits;

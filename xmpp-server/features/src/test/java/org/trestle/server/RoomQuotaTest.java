@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.base.budget.LimitedResource;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AnonymousUsernames;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;

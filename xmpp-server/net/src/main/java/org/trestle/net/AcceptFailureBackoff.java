@@ -4,8 +4,8 @@ import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.io.AcceptBackoff;
-import org.trestle.cluster.io.AcceptBackoffHandler;
+import org.trestle.base.io.AcceptBackoff;
+import org.trestle.base.io.AcceptBackoffHandler;
 
 /** Backs off when a public port cannot accept connections, and counts these failures. */
 public final class AcceptFailureBackoff extends AcceptBackoffHandler {

@@ -11,7 +11,7 @@ import java.util.HexFormat;
 import java.util.Map;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 
 /**
  * Captures the TLS exporter secrets of BoringSSL connections. BoringSSL's Java binding has no API for exporting keying

@@ -17,7 +17,7 @@ import org.bouncycastle.asn1.x509.OtherName;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 
 /** The subject alternative names of certificates and requests (RFC 5280 4.2.1.6). */
 public final class SubjectAltNames {

@@ -14,7 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.trestle.auth.keys.Hmac;
+import org.trestle.base.crypto.Hmac;
 
 /**
  * The keys that protect TLS session tickets (RFC 8446 4.6.1). A node encrypts tickets with its own newest secret, and decrypts

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.io.AcceptBackoff;
+import org.trestle.base.io.AcceptBackoff;
 
 final class AcceptFailureBackoffTest {
     private final EnumMetricCounters<ListenerConnectionLimiter.Event> counters =

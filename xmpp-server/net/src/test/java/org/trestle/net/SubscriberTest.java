@@ -6,8 +6,8 @@ import java.net.InetAddress;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PerAddressLimiter;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * The TURN relay has its own per-address counter, because it imports nothing from the server. It must group addresses

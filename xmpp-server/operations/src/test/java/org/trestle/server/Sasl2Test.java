@@ -26,11 +26,11 @@ import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
-import org.trestle.auth.keys.Hmac;
 import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
+import org.trestle.base.crypto.Hmac;
 import org.trestle.cluster.api.Cluster;
 
 /** Replays the logins of Conversations and Monal, with SASL2, Bind 2 and FAST, against two complete servers. */

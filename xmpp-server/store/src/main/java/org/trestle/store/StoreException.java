@@ -1,8 +1,8 @@
 package org.trestle.store;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.CategorizedFailure;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.CategorizedFailure;
+import org.trestle.base.error.ErrorCategory;
 
 /** A read or write that the store refuses or cannot complete. Its message can be shown to a client. */
 public final class StoreException extends RuntimeException implements CategorizedFailure {

@@ -1,7 +1,7 @@
 package org.trestle.store;
 
 import java.util.function.BooleanSupplier;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.Principal;
 
 /**
  * The party for which the store reads.

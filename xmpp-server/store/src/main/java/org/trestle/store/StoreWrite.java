@@ -2,9 +2,9 @@ package org.trestle.store;
 
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.Principal;
 
 /**
  * Collects store operations that take effect atomically and in order, together with the replicated table writes of one

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /** One node's view of a simulated clock, in which a test can cause a jump that is never confirmed. */
 public final class ShiftedTimers implements Timers {

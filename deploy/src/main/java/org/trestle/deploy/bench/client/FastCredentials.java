@@ -3,7 +3,7 @@ package org.trestle.deploy.bench.client;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.UUID;
-import org.trestle.auth.keys.Hmac;
+import org.trestle.base.crypto.Hmac;
 
 /** One client's token for FAST (XEP-0484), and its SASL2 requests (XEP-0388). Confined to the generator's event loop. */
 final class FastCredentials {

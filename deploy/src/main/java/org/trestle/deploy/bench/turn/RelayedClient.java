@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.net.DatagramBatcher;
 import org.trestle.turn.net.UdpSocket;
 import org.trestle.turn.stun.AttributeType;
@@ -20,7 +21,6 @@ import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.TurnFraming;
 import org.trestle.turn.stun.XorAddress;
 

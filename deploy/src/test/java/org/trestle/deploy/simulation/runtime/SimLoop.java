@@ -17,7 +17,7 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
 import java.util.concurrent.TimeUnit;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * A simulated thread. Like a netty event loop, it alternates between network input and queued tasks. Each iteration starts

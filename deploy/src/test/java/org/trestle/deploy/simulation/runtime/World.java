@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.sim.SimTimers;
+import org.trestle.base.time.SimTimers;
 
 /**
  * The scheduler, the random generator and the trace of one run. Everything runs on one thread. The rewritten classes

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.FileChangeDetector;
 import org.trestle.runtime.settings.LocalNodeSettings;

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.admin.settings.HostedDomain.NamedPem;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.net.ServerIdentity;
 import org.trestle.runtime.pki.CertificateProblem;
 import org.trestle.runtime.pki.CertificateSourceFiles;

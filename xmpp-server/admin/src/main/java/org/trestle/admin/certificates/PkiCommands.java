@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.runtime.settings.LocalDnsSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.xbill.DNS.AAAARecord;

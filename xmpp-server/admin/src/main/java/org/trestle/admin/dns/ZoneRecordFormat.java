@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 import org.trestle.runtime.shell.ConsoleException;
 import org.xbill.DNS.Master;
 import org.xbill.DNS.Name;

@@ -5,8 +5,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * A domain that the cluster serves.

@@ -9,7 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.pki.PkiDirectory;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.PkiFileResolvingTerminal;

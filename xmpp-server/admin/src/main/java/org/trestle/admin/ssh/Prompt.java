@@ -13,13 +13,13 @@ import org.jline.reader.Parser;
 import org.jline.reader.Reference;
 import org.jline.reader.impl.history.DefaultHistory;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.CommandMatcher;
 import org.trestle.runtime.console.CompletionSuggester;
 import org.trestle.runtime.console.CompletionSuggester.Suggestion;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * The interactive prompt, with Tab completion, {@code ?} help and a session history that omits lines that may contain

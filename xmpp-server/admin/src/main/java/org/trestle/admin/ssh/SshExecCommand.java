@@ -7,9 +7,9 @@ import java.util.concurrent.Executor;
 import org.apache.sshd.server.Environment;
 import org.apache.sshd.server.channel.ChannelSession;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * Runs a command from an SSH exec request, such as {@code ssh admin@node xmpp cluster status}, and returns its exit

@@ -13,9 +13,9 @@ import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.UserInterruptException;
 import org.jline.terminal.Size;
 import org.jline.terminal.impl.ExternalTerminal;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
-import org.trestle.text.TerminalEscaper;
 
 /** The terminal of an SSH client. Output is wrapped to its width. */
 final class SshTerminal implements Terminal, Closeable {

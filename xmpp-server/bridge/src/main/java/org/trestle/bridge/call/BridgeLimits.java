@@ -1,10 +1,10 @@
 package org.trestle.bridge.call;
 
 import java.util.function.LongSupplier;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.Principal;
 import org.trestle.bridge.link.BridgeClusterLink;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.LimitedRate;
-import org.trestle.cluster.budget.Principal;
 import org.trestle.protocol.jid.Jid;
 
 /**

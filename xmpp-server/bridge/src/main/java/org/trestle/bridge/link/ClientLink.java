@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;

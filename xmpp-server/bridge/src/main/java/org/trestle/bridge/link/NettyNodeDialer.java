@@ -23,8 +23,8 @@ import java.util.concurrent.RejectedExecutionException;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.error.FailureCauses;
 
 /** Connects to nodes over TCP, and verifies their certificates. Confined to one event loop, which must use NIO. */
 public final class NettyNodeDialer implements NodeDialer {

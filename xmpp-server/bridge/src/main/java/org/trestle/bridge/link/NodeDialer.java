@@ -1,6 +1,6 @@
 package org.trestle.bridge.link;
 
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 
 /** Opens connections to nodes. It is the only way in which a {@link FailoverLink} reaches the network. */
 public interface NodeDialer {

@@ -14,8 +14,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.protocol.connector.NodeList;
 import org.trestle.protocol.xml.Element;
 

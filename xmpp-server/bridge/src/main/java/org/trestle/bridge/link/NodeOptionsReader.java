@@ -2,7 +2,7 @@ package org.trestle.bridge.link;
 
 import java.util.List;
 import java.util.Locale;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 

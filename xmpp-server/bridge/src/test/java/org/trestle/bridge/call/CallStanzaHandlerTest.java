@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
 import org.trestle.protocol.jid.Jid;

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.rsm.ResultSetPage;
 import org.trestle.protocol.stanza.Iq;

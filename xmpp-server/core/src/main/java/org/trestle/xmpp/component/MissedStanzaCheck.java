@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.time.Timers;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 

@@ -4,7 +4,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.policy.MemoryLimits;

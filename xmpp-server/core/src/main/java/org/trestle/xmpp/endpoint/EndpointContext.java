@@ -1,6 +1,6 @@
 package org.trestle.xmpp.endpoint;
 
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;

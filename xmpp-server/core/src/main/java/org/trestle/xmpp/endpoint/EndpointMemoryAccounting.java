@@ -1,7 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import io.netty.channel.EventLoop;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.stream.BufferUsageListener;

@@ -2,7 +2,7 @@ package org.trestle.xmpp.endpoint;
 
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 
 /**
  * The source of a message that a room forwards for a sender, such as a private message or an invitation. The message keeps

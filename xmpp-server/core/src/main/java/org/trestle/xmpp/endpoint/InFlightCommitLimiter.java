@@ -2,9 +2,9 @@ package org.trestle.xmpp.endpoint;
 
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.budget.BudgetShares;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.stanza.Stanza;
 
 /**

@@ -1,6 +1,6 @@
 package org.trestle.xmpp.endpoint;
 
-import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.base.budget.PrincipalClass;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamError;
 

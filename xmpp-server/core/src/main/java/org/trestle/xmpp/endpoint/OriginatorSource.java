@@ -1,7 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.Priority;
 
 /** The source of a stanza that a service sends on a user's behalf. It names who pays, and cannot be paused. */
 public record OriginatorSource(Principal principal) implements StanzaSource {

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.endpoint;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BudgetShares;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.Principal;
 
 /**
  * The memory that one queued stanza holds in the routing budget.

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.endpoint;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.Priority;
 
 /**
  * A sender of stanzas that can be paused: a stream of this node, or a sender on another node. Any congested recipient

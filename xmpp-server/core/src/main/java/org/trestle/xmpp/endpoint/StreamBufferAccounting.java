@@ -1,7 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import io.netty.channel.EventLoop;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.xmpp.stream.BufferUsageListener;
 
 /**

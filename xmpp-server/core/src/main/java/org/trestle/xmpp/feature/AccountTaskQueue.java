@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
-import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.protocol.jid.Jid;
 
 /** Runs the asynchronous operations of each account one at a time, in the order of their arrival on this node. Thread-safe. */

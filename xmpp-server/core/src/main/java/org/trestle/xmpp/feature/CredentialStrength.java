@@ -1,7 +1,7 @@
 package org.trestle.xmpp.feature;
 
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.session.ClientSession;

@@ -1,6 +1,6 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.protocol.stanza.Iq;
 
 /** A registered stanza handler with its policy. The access matrix test is generated from these records. */

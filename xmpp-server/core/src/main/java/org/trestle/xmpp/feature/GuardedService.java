@@ -2,8 +2,8 @@ package org.trestle.xmpp.feature;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.HandlerPolicy;
-import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.base.budget.HandlerPolicy;
+import org.trestle.base.budget.PrincipalClass;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;

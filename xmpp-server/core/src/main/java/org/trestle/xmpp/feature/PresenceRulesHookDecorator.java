@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.Principal;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;

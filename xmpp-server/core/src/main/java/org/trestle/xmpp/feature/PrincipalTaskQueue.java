@@ -6,9 +6,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.trestle.cluster.budget.BudgetShares;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreRequester;
 

@@ -8,10 +8,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ExpiringAccounts;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.protocol.jid.Jid;
 
 /**

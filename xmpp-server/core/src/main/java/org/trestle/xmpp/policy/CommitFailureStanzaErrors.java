@@ -1,7 +1,7 @@
 package org.trestle.xmpp.policy;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.protocol.stanza.StanzaError;
 

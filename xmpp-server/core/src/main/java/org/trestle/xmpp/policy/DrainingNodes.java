@@ -5,12 +5,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /** The nodes that are being drained. Each has a replicated row with the start time of its drain. Thread-safe. */
 public final class DrainingNodes {

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.policy;
 
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.NodeMemory;
 
 /**
  * The node-wide memory limits of sessions and routing, in bytes.

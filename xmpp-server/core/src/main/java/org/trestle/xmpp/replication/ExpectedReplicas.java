@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
-import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 

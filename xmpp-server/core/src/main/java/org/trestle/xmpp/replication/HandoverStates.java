@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.sm.ResumableStream;

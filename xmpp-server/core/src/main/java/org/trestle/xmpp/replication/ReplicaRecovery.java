@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
-import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.session.ClientSession;
 

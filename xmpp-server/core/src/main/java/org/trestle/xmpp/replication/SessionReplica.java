@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;

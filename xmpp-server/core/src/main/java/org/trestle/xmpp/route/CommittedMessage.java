@@ -1,8 +1,8 @@
 package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 

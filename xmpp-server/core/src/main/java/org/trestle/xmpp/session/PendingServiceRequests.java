@@ -3,7 +3,7 @@ package org.trestle.xmpp.session;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;

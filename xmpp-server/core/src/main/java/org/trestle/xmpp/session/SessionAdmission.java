@@ -13,10 +13,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.IpRateLimitKey;
-import org.trestle.cluster.budget.ConcurrencyLimiter;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.ConcurrencyLimiter;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.policy.SessionCapacity;
 

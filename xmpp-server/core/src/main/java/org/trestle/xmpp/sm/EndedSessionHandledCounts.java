@@ -2,7 +2,7 @@ package org.trestle.xmpp.sm;
 
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.jid.BareJid;
 
 /**

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.xmpp.endpoint.PendingCommits;
 import org.trestle.xmpp.session.HandledStanzaCounter;
 

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.stream;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 

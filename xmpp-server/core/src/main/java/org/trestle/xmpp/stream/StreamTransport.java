@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.store.StoreRequester;
 
 final class PrincipalTaskQueueTest {

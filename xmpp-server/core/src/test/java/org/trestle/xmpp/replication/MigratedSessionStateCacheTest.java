@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 final class MigratedSessionStateCacheTest {
     private static final Timers STOPPED_CLOCK = new Timers() {

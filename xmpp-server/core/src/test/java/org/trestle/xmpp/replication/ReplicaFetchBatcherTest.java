@@ -12,9 +12,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.sim.SimTimers;
 
 final class ReplicaFetchBatcherTest implements NodeRpc {
     private static final NodeId STANDBY = new NodeId("0000000000000001");

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.cluster.sim.SimTimers;
+import org.trestle.base.time.SimTimers;
 
 final class TasksAwaitingStandbyAckTest {
     @ParameterizedTest

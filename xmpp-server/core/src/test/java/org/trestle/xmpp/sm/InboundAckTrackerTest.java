@@ -12,7 +12,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.sim.SimTimers;
+import org.trestle.base.time.SimTimers;
 
 final class InboundAckTrackerTest {
     private final FakeHost host = new FakeHost();

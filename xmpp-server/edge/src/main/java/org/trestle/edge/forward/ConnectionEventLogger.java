@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
-import org.trestle.text.TerminalEscaper;
 
 /** Counts and logs what happens to connections. Confined to the event loop. */
 final class ConnectionEventLogger {

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.EnumMetricCounters;

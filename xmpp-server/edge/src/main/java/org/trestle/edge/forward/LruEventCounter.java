@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.edge.protocol.EdgeStatusReport.Activity;
 
 /**

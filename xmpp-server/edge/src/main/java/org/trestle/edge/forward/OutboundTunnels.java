@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.Dialer;

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.edge.protocol.ControlMessage.CheckLogins;
 import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.credentials.TimeLimitedUsername;

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /** Encodes the compound fields of control messages. Invalid input causes an {@link IOException}. */
 final class ControlMessageFieldCodec {

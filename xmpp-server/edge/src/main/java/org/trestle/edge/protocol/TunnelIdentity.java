@@ -18,7 +18,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.List;
 import javax.net.ssl.SSLException;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.transport.PinnedTrustManager;
 import org.trestle.runtime.pki.CertificateSubject;

@@ -3,7 +3,7 @@ package org.trestle.feature.admin;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedExecutors;
 
 /** Runs the scans of all accounts or sessions that administrators request, outside the event loops. */
 final class AdminScans {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.net.ListenerConnectionLimiter;
 
 /**

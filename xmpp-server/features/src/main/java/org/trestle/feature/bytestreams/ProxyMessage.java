@@ -3,8 +3,8 @@ package org.trestle.feature.bytestreams;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 
 /**

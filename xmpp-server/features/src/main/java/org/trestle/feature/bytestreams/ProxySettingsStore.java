@@ -2,10 +2,10 @@ package org.trestle.feature.bytestreams;
 
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Stores the cluster's settings of the SOCKS5 proxy. Thread-safe. */

@@ -4,7 +4,7 @@ import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;

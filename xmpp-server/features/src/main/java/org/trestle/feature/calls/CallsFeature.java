@@ -2,8 +2,8 @@ package org.trestle.feature.calls;
 
 import java.security.SecureRandom;
 import java.util.List;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.xmpp.feature.Feature;

@@ -1,7 +1,7 @@
 package org.trestle.feature.calls;
 
 import java.security.SecureRandom;
-import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.base.budget.PrincipalClass;
 import org.trestle.feature.calls.live.GuestAdmissionStore;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;

@@ -3,8 +3,8 @@ package org.trestle.feature.edge;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.edge.protocol.TunnelIdentity;
 
 /**

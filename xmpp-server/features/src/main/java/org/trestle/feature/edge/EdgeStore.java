@@ -9,12 +9,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.io.UnreadableDataException;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

@@ -1,9 +1,9 @@
 package org.trestle.feature.groups;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * A named set of accounts. {@link GroupStore} knows the members.

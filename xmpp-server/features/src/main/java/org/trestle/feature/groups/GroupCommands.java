@@ -12,9 +12,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.muc.maintenance.PersistentRoomImporter;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.Room;
@@ -33,7 +34,6 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The {@code xmpp group} commands. */
 public final class GroupCommands {

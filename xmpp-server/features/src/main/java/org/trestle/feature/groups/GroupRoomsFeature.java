@@ -2,10 +2,10 @@ package org.trestle.feature.groups;
 
 import java.time.Duration;
 import java.util.List;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.cluster.task.ClusterTask;
 import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.pubsub.PubSubFeature;

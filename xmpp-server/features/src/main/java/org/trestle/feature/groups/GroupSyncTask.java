@@ -11,13 +11,13 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.task.ClusterTask;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Updates rosters and rooms in the background after each change of a group, whether or not XMPP is enabled. Thread-safe. */

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The groups of one account. The row is deleted with the account. It stays when the account leaves its last group,

@@ -9,8 +9,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * What a link permits. The link's token is not part of it.

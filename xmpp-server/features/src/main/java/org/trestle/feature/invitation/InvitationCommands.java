@@ -16,10 +16,11 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.auth.accounts.ExternalAccountStore;
 import org.trestle.auth.accounts.IdentityLinkStore;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.feature.groups.Group;
 import org.trestle.feature.groups.GroupStore;
@@ -39,7 +40,6 @@ import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The commands that create, list and revoke invitation and reset links. */
 final class InvitationCommands {

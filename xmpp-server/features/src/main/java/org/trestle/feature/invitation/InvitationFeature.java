@@ -1,9 +1,9 @@
 package org.trestle.feature.invitation;
 
 import java.util.List;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
 import org.trestle.feature.register.RegisterFeature;
 import org.trestle.feature.roster.RosterFeature;
 import org.trestle.feature.roster.SubscriptionTokens;

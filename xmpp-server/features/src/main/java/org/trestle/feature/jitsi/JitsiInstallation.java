@@ -1,8 +1,8 @@
 package org.trestle.feature.jitsi;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 

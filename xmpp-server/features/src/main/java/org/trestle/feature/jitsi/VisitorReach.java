@@ -1,8 +1,8 @@
 package org.trestle.feature.jitsi;
 
 import java.util.List;
+import org.trestle.base.budget.PrincipalClass;
 import org.trestle.cluster.api.ClusterSessionDirectory;
-import org.trestle.cluster.budget.PrincipalClass;
 import org.trestle.feature.muc.Rooms;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.feature.ReachPolicy;

@@ -12,12 +12,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LastSeen;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.task.ClusterTask;
-import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
 
 /**

@@ -17,9 +17,10 @@ import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapOption;
 import org.trestle.auth.ldap.LdapSettings;
 import org.trestle.auth.ldap.LdapSettingsStore;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -31,7 +32,6 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The commands {@code xmpp ldap}, and the doctor's checks of the directories. */
 public final class LdapCommands implements Subsystem {

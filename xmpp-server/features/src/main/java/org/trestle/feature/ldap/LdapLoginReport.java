@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ldap.LdapLoginStep;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /** The steps of a test login, and whether it has succeeded. */
 record LdapLoginReport(List<StepResult> steps, boolean succeeded) {

@@ -33,13 +33,13 @@ import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapSettings;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.PasswordVerdict;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.error.ErrorCategory;
-import org.trestle.cluster.time.Timers;
 import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * Runs the LDAP work of this node. Every node checks logins and watches whether it can reach each directory; the leader

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ldap.LdapFailure;
 import org.trestle.auth.ldap.LdapSession;
 import org.trestle.auth.ldap.LdapUser;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * Reads the members of the groups that become shared rosters. Each group takes one request, so reading many groups is

@@ -4,8 +4,8 @@ import static org.trestle.xmpp.archive.ArchiveRequest.NAMESPACE;
 
 import java.util.List;
 import java.util.Set;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;

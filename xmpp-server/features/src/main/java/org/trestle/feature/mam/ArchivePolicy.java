@@ -1,6 +1,6 @@
 package org.trestle.feature.mam;
 
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;

@@ -3,8 +3,8 @@ package org.trestle.feature.mam;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
 
 /**
  * The routing information that each node needs to deliver an archived message from the replicated log. It is the first

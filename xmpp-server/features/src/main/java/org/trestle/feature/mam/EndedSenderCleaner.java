@@ -6,12 +6,12 @@ import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.task.ClusterTask;
-import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 
 /** Deletes the rows of {@link ArchiveDeduplicationTable} whose session has ended or whose stream has long been idle. */

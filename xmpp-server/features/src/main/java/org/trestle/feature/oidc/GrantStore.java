@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.IdentityLinkStore;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 

@@ -9,11 +9,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import org.trestle.auth.accounts.DevicePasswordStore;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.cluster.task.ClusterTask;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

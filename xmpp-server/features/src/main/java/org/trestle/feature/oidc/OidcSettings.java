@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.trestle.auth.keys.Hmac;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.crypto.Hmac;
+import org.trestle.base.prep.CredentialNormalizer;
 
 /** The settings of the cluster's provider, as the operator has given them. The constructor throws {@link IllegalArgumentException}. */
 record OidcSettings(Map<OidcOption, String> values) {

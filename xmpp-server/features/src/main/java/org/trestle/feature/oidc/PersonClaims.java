@@ -9,9 +9,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.accounts.IdentityLink;
-import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.oidc.SignInFailure.Reason;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * What the provider says about a person, and what the settings make of it.

@@ -20,7 +20,7 @@ import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.MassSuspensionGuard;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
-import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.feature.oidc.SignInFailure.Reason;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;

@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.feature.oidc.SignInFailure.Reason;
 
 /** Caches this node's view of the provider, and raises an alarm while the provider cannot be used. Thread-safe. */

@@ -2,7 +2,7 @@ package org.trestle.feature.oidc;
 
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /** A person could not be signed in or confirmed. The message is for the operator, and contains no secret. */
 final class SignInFailure extends Exception {

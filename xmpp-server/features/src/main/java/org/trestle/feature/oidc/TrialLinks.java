@@ -3,7 +3,7 @@ package org.trestle.feature.oidc;
 import java.time.Duration;
 import java.util.List;
 import org.trestle.auth.keys.ClusterKey;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 

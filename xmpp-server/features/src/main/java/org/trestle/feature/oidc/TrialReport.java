@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /**
  * The outcome of a trial sign-in.

@@ -2,9 +2,9 @@ package org.trestle.feature.push;
 
 import java.util.List;
 import java.util.Set;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;

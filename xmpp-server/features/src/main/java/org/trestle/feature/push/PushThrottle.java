@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * Limits the rate of push notifications per device. The first event is sent at once. Further events within the next

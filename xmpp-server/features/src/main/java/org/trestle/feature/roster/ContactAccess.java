@@ -3,8 +3,8 @@ package org.trestle.feature.roster;
 import java.util.List;
 import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.base.io.UnreadableDataException;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableDataException;
 
 /** The access that an account has to the presence and the published data of its contacts. */
 public final class ContactAccess {

@@ -14,7 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
@@ -91,7 +91,7 @@ final class RosterCodec {
     /**
      * Decodes a roster.
      *
-     * @throws org.trestle.cluster.api.UnreadableDataException if the bytes are not a roster that this version can read
+     * @throws org.trestle.base.io.UnreadableDataException if the bytes are not a roster that this version can read
      */
     static Roster decode(byte[] value) {
         return FORMAT.read(value, in -> {

@@ -1,8 +1,8 @@
 package org.trestle.feature.roster;
 
 import java.util.List;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.Feature;

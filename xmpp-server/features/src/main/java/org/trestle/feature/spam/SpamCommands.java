@@ -5,8 +5,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -17,7 +18,6 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The {@code xmpp spam} commands, which review the users' reports and set who may write to users. */
 public final class SpamCommands {

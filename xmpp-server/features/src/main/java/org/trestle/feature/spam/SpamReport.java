@@ -3,8 +3,8 @@ package org.trestle.feature.spam;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.UUID;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * One user's report about an address. Both texts are untrusted, and are abbreviated to {@link #MAX_TEXT_CODE_POINTS}.

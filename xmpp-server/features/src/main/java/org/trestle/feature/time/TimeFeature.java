@@ -1,8 +1,8 @@
 package org.trestle.feature.time;
 
 import java.time.temporal.ChronoUnit;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.Feature;

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.probe.ProbeLogin;

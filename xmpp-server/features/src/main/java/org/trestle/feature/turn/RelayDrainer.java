@@ -5,10 +5,10 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.address.TransportAddress;
+import org.trestle.base.time.Timers;
 import org.trestle.turn.relay.AlternateServers;
 import org.trestle.turn.relay.FiveTuple;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Drains a relay. During a drain, new allocations are redirected to another relay. The drain ends when no allocation is

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.RelayAddressTracker.Resolver;

@@ -3,7 +3,7 @@ package org.trestle.feature.upload;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.BackupSection;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.feature.upload.catalog.UploadRecord;
 
 /**

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.BackupSection;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;

@@ -1,7 +1,7 @@
 package org.trestle.feature.version;
 
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.Feature;

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.feature.oidc.PersonConfirmer.Mode;
 import org.trestle.feature.oidc.PersonConfirmer.Outcome;
 

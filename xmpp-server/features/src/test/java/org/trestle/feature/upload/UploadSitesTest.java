@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.SiteRecovery;

@@ -24,9 +24,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.IpRateLimitKey;
-import org.trestle.cluster.budget.LatencyHistogram;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.LatencyHistogram;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**

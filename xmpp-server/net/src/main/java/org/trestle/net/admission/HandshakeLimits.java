@@ -1,8 +1,8 @@
 package org.trestle.net.admission;
 
 import java.time.Duration;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.NodeMemory;
 
 /**
  * The limits on concurrent logins that a {@link ConcurrentHandshakeLimiter} enforces.

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.ResourceBudget;
 
 /**
  * Limits the connections that have no session yet, per address, per listener and per node. Thread-safe.

@@ -2,8 +2,8 @@ package org.trestle.net.buffer;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.NodeMemory;
 
 /**
  * The node-wide memory and connection limits that all client, component and HTTP ports share.

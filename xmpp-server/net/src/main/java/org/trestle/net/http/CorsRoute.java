@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.base.budget.HandlerPolicy;
 
 /**
  * Makes a route available to scripts from the listed origins and from the server's own origin (CORS). A request without

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.base.budget.HandlerPolicy;
 
 /** Handles the requests for a set of paths. It is called on the connection's event loop and must not block. */
 public interface HttpRoute {

@@ -17,8 +17,8 @@ import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.LimitedRate;
 
 /**
  * Reassembles fragmented WebSocket messages and answers pings. The next handler receives whole messages, close frames and pongs.

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedExecutors;
 
 /**
  * Sends HTTP/1.1 requests to servers that the operator has configured. It limits the total duration of a request and the size of

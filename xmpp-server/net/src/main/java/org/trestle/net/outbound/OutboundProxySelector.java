@@ -11,7 +11,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.trestle.turn.policy.IpNetwork;
+import org.trestle.base.address.IpNetwork;
 
 /** Sends HTTP and HTTPS through one proxy, except to this host, to link-local addresses and to the listed hosts. Thread-safe. */
 public final class OutboundProxySelector extends ProxySelector {

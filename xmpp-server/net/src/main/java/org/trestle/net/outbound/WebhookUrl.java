@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.keys.Hmac;
+import org.trestle.base.crypto.Hmac;
 
 /**
  * The parts of a webhook's URL. This class parses the authority itself, because {@link URI} cannot extract a host name

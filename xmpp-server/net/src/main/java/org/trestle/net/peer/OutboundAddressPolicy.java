@@ -6,7 +6,7 @@ import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
-import org.trestle.turn.policy.IpNetwork;
+import org.trestle.base.address.IpNetwork;
 
 /**
  * Decides whether this host may connect to an address that an untrusted party has chosen, for example through its DNS

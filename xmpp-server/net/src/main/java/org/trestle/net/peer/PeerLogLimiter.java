@@ -1,9 +1,9 @@
 package org.trestle.net.peer;
 
 import java.util.function.LongSupplier;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.LimitedRate;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.Principal;
 
 /**
  * Rate limits a log message that peers can trigger. Each minute, it allows one line per address, for at most

@@ -5,8 +5,8 @@ import java.net.InetAddress;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.net.ProxyHeader;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Decides which peers of a port send a PROXY protocol header (version 1 or 2), reads it, and logs every mismatch between the

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.net.peer.ConnectionPeer;
 
 final class ConcurrentHandshakeLimiterTest {

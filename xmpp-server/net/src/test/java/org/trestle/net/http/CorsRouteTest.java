@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.HandlerPolicy;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.HandlerPolicy;
+import org.trestle.base.budget.RequestCost;
 
 /** Tests which origins may use a route from a browser. */
 final class CorsRouteTest {

@@ -9,9 +9,9 @@ import io.netty.handler.codec.http.HttpHeaders;
 import java.net.InetSocketAddress;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.net.http.TrustedProxyPolicy.ClientHeader;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.turn.policy.IpNetwork;
 
 final class TrustedProxyPolicyTest {
     private static final IpNetwork PROXIES = IpNetwork.of("10.0.0.0/24");

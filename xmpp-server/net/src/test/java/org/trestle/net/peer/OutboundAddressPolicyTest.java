@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.turn.policy.IpNetwork;
+import org.trestle.base.address.IpNetwork;
 
 final class OutboundAddressPolicyTest {
     private static InetAddress address(String text) {

@@ -6,7 +6,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.base.budget.LimitedRate;
 
 final class PeerLogLimiterTest {
     private final AtomicLong nanos = new AtomicLong();

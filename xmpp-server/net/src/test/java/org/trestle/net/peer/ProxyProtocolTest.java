@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
-import org.trestle.turn.policy.IpNetwork;
+import org.trestle.base.address.IpNetwork;
 
 final class ProxyProtocolTest {
     private static final String V1 = "PROXY TCP4 192.0.2.7 192.0.2.1 40000 443\r\n";

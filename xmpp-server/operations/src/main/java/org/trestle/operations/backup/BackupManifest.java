@@ -9,8 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * The metadata of a backup, which precedes the tables in the file.

@@ -7,9 +7,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.runtime.shell.UnusableFileException;
 
 /** Reads a backup sequentially, once. Any defect in the file causes an {@link UnusableFileException}. */

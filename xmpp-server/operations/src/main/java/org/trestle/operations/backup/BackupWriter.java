@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.runtime.shell.ConsoleException;
 

@@ -5,10 +5,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 

@@ -2,9 +2,9 @@ package org.trestle.operations.backup;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.text.TerminalEscaper;
 
 /** Reports the items that a backup, a restore or a rollback lacks, in the same way for each command. */
 final class MissingItems {

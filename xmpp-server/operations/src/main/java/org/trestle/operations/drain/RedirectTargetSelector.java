@@ -3,7 +3,7 @@ package org.trestle.operations.drain;
 import java.util.List;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.net.peer.AddressScope;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.server.RedirectTargets;

@@ -3,7 +3,7 @@ package org.trestle.operations.drain;
 import java.time.Duration;
 import java.util.List;
 import org.trestle.admin.capability.Capability;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;

@@ -1,9 +1,9 @@
 package org.trestle.operations.drain;
 
 import java.util.List;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * The work that still depends on a site.

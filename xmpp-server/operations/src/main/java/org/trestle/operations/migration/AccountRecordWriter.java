@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.feature.blocking.BlockListImportExport;
 import org.trestle.feature.mam.ArchivePrefsImportExport;
 import org.trestle.feature.offline.OfflineMessageImportExport;

@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.turn.journal.LogRateLimiter;
 import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RejectedRequestTracker;

@@ -1,9 +1,9 @@
 package org.trestle.operations.sessions;
 
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.sessions.ConnectionInfo.Details;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /** The output formats of {@code xmpp sessions} and {@code xmpp refusals}. */
 final class SessionListReport {

@@ -10,12 +10,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.SiteRecovery.TakeoverPlan;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -27,7 +28,6 @@ import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 import org.trestle.xmpp.policy.DrainingSites;
 
 /** The {@code site} commands, except those that drain a site, and the doctor's checks of the sites. */

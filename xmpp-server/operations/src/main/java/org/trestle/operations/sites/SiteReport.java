@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.HistoryFork;
@@ -13,7 +14,6 @@ import org.trestle.operations.sites.SiteFailure.Effect;
 import org.trestle.operations.sites.SiteFailure.Spread;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * The output of {@code site status}.

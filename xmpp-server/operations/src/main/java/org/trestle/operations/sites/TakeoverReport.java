@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.SiteRecovery.Survivor;
 import org.trestle.cluster.api.SiteRecovery.TakeoverPlan;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * The output of {@code site takeover}.

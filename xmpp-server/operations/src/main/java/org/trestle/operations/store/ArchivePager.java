@@ -3,7 +3,7 @@ package org.trestle.operations.store;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;

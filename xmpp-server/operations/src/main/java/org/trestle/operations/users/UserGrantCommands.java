@@ -13,7 +13,8 @@ import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.AccessSource;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.devices.UserDeviceCommands;
 import org.trestle.feature.groups.GroupAccess;
 import org.trestle.feature.muc.maintenance.RoomAccess;
@@ -26,7 +27,6 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The commands that show and end everything through which a user has access. They ask each {@link AccessSource}. */
 public final class UserGrantCommands {

@@ -2,11 +2,11 @@ package org.trestle.operations.web;
 
 import java.util.List;
 import java.util.regex.Pattern;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.net.http.TrustedProxyPolicy;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.config.ProxyProtocolConfig;
-import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The {@code trestle.web} options.

@@ -3,8 +3,8 @@ package org.trestle.operations.xmpp;
 import io.netty.util.NetUtil;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.IdnConverter;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

@@ -2,8 +2,8 @@ package org.trestle.operations.xmpp;
 
 import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.feature.muc.store.MucServiceDomains;
 import org.trestle.protocol.jid.Jid;

@@ -2,11 +2,11 @@ package org.trestle.operations.xmpp;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.Timers;
 import org.trestle.net.TlsTicketKeys;
 
 /**

@@ -9,10 +9,10 @@ import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.cert.CertificateJidField;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.config.ProxyProtocolConfig;
-import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The XMPP options: {@code trestle.components}, {@code trestle.clients} and {@code trestle.limits}.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.feature.federation.Federation;
 import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.net.ServerIdentity;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceException;

@@ -8,9 +8,9 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** A backup in memory, for tests of other packages. */

@@ -8,7 +8,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ConnectionPeer.Path;
 import org.trestle.xmpp.stream.StreamError;

@@ -7,8 +7,8 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.keys.Hmac;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.crypto.Hmac;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * Proof that an account was admitted to a call. It is signed with the secret of the call bridge, which the bridge and

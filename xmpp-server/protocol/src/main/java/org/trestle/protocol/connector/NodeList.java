@@ -1,7 +1,7 @@
 package org.trestle.protocol.connector;
 
 import java.util.List;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.protocol.xml.Element;
 
 /** The members of a cluster that serve XMPP, as a connector learns them. */

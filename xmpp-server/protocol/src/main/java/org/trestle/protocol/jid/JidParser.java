@@ -5,9 +5,9 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.CredentialNormalizer;
-import org.trestle.auth.prep.OpaqueStringProfile;
-import org.trestle.auth.prep.UnicodeDomain;
+import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.prep.OpaqueStringProfile;
+import org.trestle.base.prep.UnicodeDomain;
 
 /**
  * Parses JIDs by splitting them (RFC 7622 3.1) and then preparing and enforcing each part. Nearly all JIDs are plain

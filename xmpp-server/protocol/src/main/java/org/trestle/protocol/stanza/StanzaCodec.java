@@ -3,7 +3,7 @@ package org.trestle.protocol.stanza;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.io.Varint;
+import org.trestle.base.io.Varint;
 import org.trestle.protocol.jid.Jid;
 
 /**

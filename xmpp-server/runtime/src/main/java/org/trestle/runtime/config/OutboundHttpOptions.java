@@ -7,10 +7,10 @@ import java.security.cert.CertificateException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.TextDecoder;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.outbound.OutboundHttpDefaults;
 import org.trestle.net.outbound.OutboundProxySelector;
-import org.trestle.turn.policy.IpNetwork;
 
 /** Reads the section {@code trestle.outbound}. */
 public final class OutboundHttpOptions {

@@ -3,8 +3,8 @@ package org.trestle.runtime.config;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.function.Predicate;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.turn.policy.IpNetwork;
 
 /**
  * One of the {@code trestle.proxy-protocol} options.

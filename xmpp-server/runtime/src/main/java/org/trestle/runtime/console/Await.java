@@ -8,14 +8,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.trestle.base.error.CategorizedFailure;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.error.CategorizedFailure;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */

@@ -2,7 +2,7 @@ package org.trestle.runtime.console;
 
 import java.util.List;
 import java.util.stream.Collectors;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /**
  * The result of any check: a status line, a step of a probe, or a finding of the doctor.

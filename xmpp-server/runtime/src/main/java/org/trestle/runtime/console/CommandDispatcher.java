@@ -8,13 +8,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.config.SpellingSuggestions;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.Console;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
-import org.trestle.text.TerminalEscaper;
 
 /** Parses a command line, runs the command, and prints its result. */
 public final class CommandDispatcher implements Console {

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.StringWriter;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /** The result of a command, together with the fields that render it as text or JSON. */
 record CommandResult<R>(R value, OutputFields<R> fields) {

@@ -2,7 +2,7 @@ package org.trestle.runtime.console;
 
 import java.util.List;
 import java.util.stream.Collectors;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /** The confirmation messages of a successful change. */
 public record Confirmation(List<String> lines) {

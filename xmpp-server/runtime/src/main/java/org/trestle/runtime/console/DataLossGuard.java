@@ -1,7 +1,7 @@
 package org.trestle.runtime.console;
 
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
@@ -19,7 +20,6 @@ import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

@@ -2,7 +2,7 @@ package org.trestle.runtime.console;
 
 import java.util.List;
 import java.util.Set;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /**
  * A result with its place in the diagnosis. Use a constructor for a problem, {@link #verified} for evidence that something

@@ -4,7 +4,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import java.time.Instant;
 import java.util.Locale;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
 
 /**
  * One log line. Control characters are replaced, so that untrusted input cannot forge another line.

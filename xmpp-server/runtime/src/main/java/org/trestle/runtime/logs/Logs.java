@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.runtime.config.NodeConfig;
 
 /** Applies the configured log level and format, and installs the rate limit. Everything else is in {@code conf/logback.xml}. */

@@ -3,7 +3,7 @@ package org.trestle.runtime.network;
 import io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import org.trestle.turn.policy.IpNetwork;
+import org.trestle.base.address.IpNetwork;
 
 /**
  * An address of this host.

@@ -11,7 +11,7 @@ import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 
 /**
  * The subject of a certificate, specified as {@code CN:… subjectAltName:a,b O:… OU:… L:… ST:… C:… emailAddress:…}.

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.pki.PkiDirectory.Role;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.ConsoleException;

@@ -6,7 +6,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 import org.trestle.runtime.network.HostAddress;
 import org.trestle.runtime.network.HostNetwork;
 import org.trestle.runtime.network.HostNetworkReader;

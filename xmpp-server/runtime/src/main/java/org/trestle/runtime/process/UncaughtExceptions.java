@@ -3,7 +3,7 @@ package org.trestle.runtime.process;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BackgroundTaskHealth;
 
 /**
  * Logs every uncaught exception in a thread or an executor task, and raises an alarm that stays until the node is

@@ -10,9 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.runtime.relay.TurnConfig.PortRange;
 import org.trestle.turn.relay.NatBypassRoute;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Decides which relays exchange media without crossing their NAT.

@@ -3,7 +3,7 @@ package org.trestle.runtime.relay;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
 import java.lang.management.ManagementFactory;
-import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.base.budget.NodeMemory;
 import org.trestle.turn.net.NetLimits;
 
 /**

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.net.NetSettings;
 import org.trestle.turn.net.NetSettings.Kind;
 import org.trestle.turn.net.NetSettings.Listener;
@@ -14,7 +15,6 @@ import org.trestle.turn.net.RelayServer;
 import org.trestle.turn.policy.PeerRules;
 import org.trestle.turn.relay.PortPool;
 import org.trestle.turn.relay.RelaySettings;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Converts a {@link RelayAddressPlan}, which holds a relay's addresses and ports, into the settings of the TURN server. */
 final class RelaySettingsFactory {

@@ -3,10 +3,10 @@ package org.trestle.runtime.relay;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
-import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The node-local configuration of the TURN relay. In a cluster, users, keys and the realm are replicated and set on the

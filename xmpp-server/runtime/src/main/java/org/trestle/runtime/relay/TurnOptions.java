@@ -9,15 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
+import org.trestle.base.address.IpNetwork;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.Options;
-import org.trestle.text.TerminalEscaper;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
-import org.trestle.turn.policy.IpNetwork;
 import org.trestle.turn.relay.RelaySettings;
 
 /** Reads {@code trestle.turn}. */

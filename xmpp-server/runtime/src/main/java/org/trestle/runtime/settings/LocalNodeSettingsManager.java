@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

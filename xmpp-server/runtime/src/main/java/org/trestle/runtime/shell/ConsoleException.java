@@ -1,7 +1,7 @@
 package org.trestle.runtime.shell;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 
 /** A command failed. The message tells the operator what failed, why, and what to type next. */
 public final class ConsoleException extends Exception {

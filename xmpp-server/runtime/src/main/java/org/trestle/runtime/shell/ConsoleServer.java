@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.io.AcceptBackoff;
+import org.trestle.base.io.AcceptBackoff;
 
 /**
  * The node's side of the console. It listens on {@code admin.sock} and runs each command on a thread of its own bounded

@@ -6,10 +6,10 @@ import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.relay.TurnConfig.PortRange;
 import org.trestle.turn.relay.NatBypassRoute;
-import org.trestle.turn.stun.TransportAddress;
 
 final class NatBypassRoutePlannerTest {
     private static final AdvertisedRelayStatus FIRST = relay("a", "203.0.113.1", "10.0.0.1");

@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 
 /**
  * A place in an S3 bucket, with the credentials for it.

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.io.Varint;
+import org.trestle.base.io.Varint;
 import org.trestle.store.ArchiveIdentifier;
 
 /** Writes the fields that {@link StoreDecoder} reads. */

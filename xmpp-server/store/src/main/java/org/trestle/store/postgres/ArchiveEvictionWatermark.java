@@ -1,9 +1,9 @@
 package org.trestle.store.postgres;
 
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Records how far eviction has progressed. Eviction removes old archive records from the nodes' disks, so that only

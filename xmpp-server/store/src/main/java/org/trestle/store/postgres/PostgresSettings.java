@@ -2,9 +2,9 @@ package org.trestle.store.postgres;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The cluster's PostgreSQL settings, as stored in the replicated state.

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.PrincipalClass;
 
 /**
  * The tasks that wait for the store's thread. Each class of principal gets an equal share of the thread's time. Within a

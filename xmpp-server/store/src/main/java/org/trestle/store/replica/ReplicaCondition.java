@@ -3,7 +3,7 @@ package org.trestle.store.replica;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.store.sqlite.StoreDamageException;
 
 /** What is known to be wrong with the content of this node's replica. Confined to the store's thread. */

@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.time.Timers;
 import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.SequenceGap;
 

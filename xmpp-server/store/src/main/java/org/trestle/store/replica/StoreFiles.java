@@ -14,8 +14,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.LatestStoreWritePosition;
-import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.store.sqlite.SqliteEngine;
 
 /**

@@ -5,11 +5,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.time.Timers;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
 

@@ -8,12 +8,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.budget.BoundedExecutors;
-import org.trestle.cluster.time.Timers;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
 

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;

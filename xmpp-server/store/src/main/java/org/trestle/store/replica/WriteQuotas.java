@@ -2,15 +2,15 @@ package org.trestle.store.replica;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.PrincipalClass;
+import org.trestle.base.budget.RateLimit;
+import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.LimitedRate;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.PrincipalClass;
-import org.trestle.cluster.budget.RateLimit;
-import org.trestle.cluster.budget.ResourceBudget;
-import org.trestle.cluster.time.Timers;
 import org.trestle.store.StoreException.Reason;
 
 /** Limits what principals may add to the store through this node. Thread-safe. */

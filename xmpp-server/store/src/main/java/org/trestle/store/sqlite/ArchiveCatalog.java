@@ -4,7 +4,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.store.ArchiveIdentifier;
 
 /** The table of archives with their sizes. Recently used rows are cached, and their counters are written back lazily. */

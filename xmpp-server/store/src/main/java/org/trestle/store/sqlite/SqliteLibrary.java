@@ -4,8 +4,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.sqlite.SQLiteJDBCLoader;
-import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.io.DurableFiles;
 
 /**
  * Loads SQLite's native library from the directory that the node has chosen for all native libraries, because the

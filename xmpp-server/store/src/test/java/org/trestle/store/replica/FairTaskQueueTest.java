@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.Principal;
 
 final class FairTaskQueueTest {
     private static final Principal ALICE = Principal.account("alice@x");

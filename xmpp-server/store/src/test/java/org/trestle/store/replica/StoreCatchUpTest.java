@@ -19,7 +19,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;

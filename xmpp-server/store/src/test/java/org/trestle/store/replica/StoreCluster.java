@@ -27,11 +27,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
@@ -41,7 +42,6 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.StateMachineTables;
-import org.trestle.cluster.time.Timers;
 import org.trestle.store.ShiftedTimers;
 
 /** Stores with real files on an in-memory log, with a clock that only the test advances. Node 0 is the leader. */

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 
 /**
  * Passes the deliveries of room stanzas and archived messages from the thread that applies the log to the event loops

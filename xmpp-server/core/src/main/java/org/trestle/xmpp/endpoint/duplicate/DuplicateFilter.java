@@ -3,7 +3,7 @@ package org.trestle.xmpp.endpoint.duplicate;
 import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
 import java.util.Map;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.stanza.StanzaCodec;
 
 /**

@@ -4,7 +4,7 @@ import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.route.bus;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;

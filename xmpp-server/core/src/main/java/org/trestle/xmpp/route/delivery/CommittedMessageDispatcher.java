@@ -2,12 +2,12 @@ package org.trestle.xmpp.route.delivery;
 
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Sites;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.time.Timers;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.xmpp.endpoint.DeliveryServices;

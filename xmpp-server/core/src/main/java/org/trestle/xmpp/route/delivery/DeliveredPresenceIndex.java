@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BudgetShares;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 

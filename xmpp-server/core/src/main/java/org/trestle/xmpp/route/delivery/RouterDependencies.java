@@ -1,8 +1,8 @@
 package org.trestle.xmpp.route.delivery;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;

@@ -1,9 +1,9 @@
 package org.trestle.xmpp.stream.component;
 
 import java.util.List;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.stream.StreamLimits;
 
 /**

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.protocol.stanza.Stanza;

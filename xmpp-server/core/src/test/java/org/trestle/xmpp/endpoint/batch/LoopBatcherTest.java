@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.time.SystemTimers;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.SystemTimers;
+import org.trestle.base.time.Timers;
 
 class LoopBatcherTest {
     private static final int PERIOD = 60_000;

@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.calls.quality.MediaTransport;
 import org.trestle.feature.calls.quality.ParticipantQuality;
 import org.trestle.feature.calls.quality.ParticipantQuality.Rating;
 import org.trestle.feature.calls.quality.ParticipantQuality.Totals;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * The quality of one call, as {@code call quality} shows it.

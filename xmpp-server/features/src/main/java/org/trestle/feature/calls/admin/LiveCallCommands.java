@@ -4,7 +4,8 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.MeetingSpace;
@@ -20,7 +21,6 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The {@code call} commands, which show and control the live calls in spaces. */
 public final class LiveCallCommands implements Subsystem {

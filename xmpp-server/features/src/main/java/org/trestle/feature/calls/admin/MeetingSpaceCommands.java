@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.GuestPolicyStore;

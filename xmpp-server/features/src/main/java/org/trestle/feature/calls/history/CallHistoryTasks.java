@@ -4,11 +4,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.task.ClusterTask;
-import org.trestle.cluster.time.Timers;
 import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.store.Store;
 

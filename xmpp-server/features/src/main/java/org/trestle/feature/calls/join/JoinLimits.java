@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.KeyedRateLimiter.Reservation;
-import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.KeyedRateLimiter.Reservation;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.net.peer.ConnectionPeer;
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.keys.Hmac;
+import org.trestle.base.crypto.Hmac;
 import org.trestle.feature.calls.space.AccessMethod;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.MeetingSpace;

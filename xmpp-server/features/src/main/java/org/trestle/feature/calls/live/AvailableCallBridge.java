@@ -1,6 +1,6 @@
 package org.trestle.feature.calls.live;
 
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * A call bridge that has offered to host spaces.

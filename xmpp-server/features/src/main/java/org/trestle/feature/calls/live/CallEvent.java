@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 

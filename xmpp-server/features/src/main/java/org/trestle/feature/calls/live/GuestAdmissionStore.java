@@ -5,11 +5,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores the origin of each guest account that was created for a space. A row is deleted with its account. Stateless and

@@ -12,10 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Keeps the quality reports of this node's clients in memory, as one record per call and account, and serves them to the

@@ -1,9 +1,9 @@
 package org.trestle.feature.calls.quality;
 
 import java.security.SecureRandom;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.protocol.jid.FullJid;

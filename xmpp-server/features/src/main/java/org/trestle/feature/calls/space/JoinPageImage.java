@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
 
 /** The operator's pictures on the join page. Each must fit into one row of the replicated state. */
 public enum JoinPageImage {

@@ -5,11 +5,11 @@ import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.keys.Hmac;
+import org.trestle.base.crypto.Hmac;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
 
 /** Stores the {@link JoinPageImage pictures of the join page}. Stateless and thread-safe. */
 public final class JoinPageImageStore {

@@ -1,8 +1,8 @@
 package org.trestle.feature.calls.space;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.CategorizedFailure;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.CategorizedFailure;
+import org.trestle.base.error.ErrorCategory;
 
 /** A refused change of a space, a live call or the guest policy. The message is written for an operator. */
 public final class MeetingSpaceException extends RuntimeException implements CategorizedFailure {

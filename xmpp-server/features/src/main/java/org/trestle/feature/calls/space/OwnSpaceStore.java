@@ -12,14 +12,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.feature.groups.GroupStore;
 

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.protocol.jid.Jid;
 

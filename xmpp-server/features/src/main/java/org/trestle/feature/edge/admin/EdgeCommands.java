@@ -13,10 +13,11 @@ import java.util.Locale;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
+import org.trestle.base.address.IdnConverter;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.IdnConverter;
-import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EnrollmentRules;
@@ -41,7 +42,6 @@ import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.pki.CertificateChain;
 import org.trestle.runtime.relay.RelayAddressTracker;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The {@code edge} commands, which enroll, drain and remove edges, publish names, and show their state. */
 public final class EdgeCommands {

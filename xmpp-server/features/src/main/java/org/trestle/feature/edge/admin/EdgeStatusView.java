@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EdgeStatusReport.Activity;
@@ -22,7 +23,6 @@ import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.pki.CertificateChain;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * The output of {@code edge status}.

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EdgeStatusReport.Activity;
@@ -23,7 +24,6 @@ import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.pki.CertificateChain;
 import org.trestle.runtime.pki.CertificateChecks;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * Builds the {@code xmpp doctor} findings about the public host names that the edge proxies serve, and about their

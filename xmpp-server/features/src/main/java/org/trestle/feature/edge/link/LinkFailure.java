@@ -6,8 +6,8 @@ import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
-import org.trestle.cluster.api.FailureCauses;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.text.TerminalEscaper;
 
 /**
  * The reason why a node's control link to an edge proxy is down.

@@ -17,9 +17,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.base.address.IpNetwork;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.federation.policy.DomainRule;
 import org.trestle.feature.federation.policy.FederationLimit;
@@ -38,7 +39,6 @@ import org.trestle.runtime.pki.Certificates;
 import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.stream.ClientHeader;
 
 /** The commands that show and change the cluster-wide settings of federation. */

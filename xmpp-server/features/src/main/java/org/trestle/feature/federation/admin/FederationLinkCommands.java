@@ -12,7 +12,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.federation.FederationAdminOperations;
 import org.trestle.feature.federation.admin.FederationStatusCollector.Link;
 import org.trestle.feature.federation.admin.FederationStatusCollector.Refusal;
@@ -27,7 +28,6 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The commands that list the links with other servers and test the connection to one. */
 final class FederationLinkCommands {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.SrvOrder;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.feature.federation.connect.RemoteServerDialer.Target;
 import org.trestle.net.SubjectAltNames;
 import org.xbill.DNS.Name;

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.feature.federation.connect.ConnectionStepResult.Kind;
 import org.trestle.feature.federation.connect.HappyEyeballsConnector.Candidate;
 import org.trestle.feature.federation.connect.RemoteServerDialer.Target;

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.base.budget.BudgetShares;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaCodec;

@@ -10,7 +10,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.Principal;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 

@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Predicate;
-import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.base.budget.BudgetShares;
 
 /**
  * A first-in, first-out list of stanzas whose size counts against the node's memory budget for federation. Not

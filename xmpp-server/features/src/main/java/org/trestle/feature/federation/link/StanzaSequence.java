@@ -2,7 +2,7 @@ package org.trestle.feature.federation.link;
 
 import java.util.HexFormat;
 import java.util.random.RandomGenerator;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.Principal;
 import org.trestle.protocol.stanza.Stanza;
 
 /**

@@ -2,7 +2,7 @@ package org.trestle.feature.federation.policy;
 
 import io.netty.util.NetUtil;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * The settings for one remote domain. They also apply to its subdomains, unless those have a rule of their own.

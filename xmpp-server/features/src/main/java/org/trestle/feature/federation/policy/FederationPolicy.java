@@ -3,7 +3,7 @@ package org.trestle.feature.federation.policy;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.policy.IpNetwork;
+import org.trestle.base.address.IpNetwork;
 
 /**
  * A snapshot of the federation settings.

@@ -9,11 +9,11 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.turn.policy.IpNetwork;
 
 /** Reads and changes the federation settings in their replicated table. Thread-safe. */
 public final class FederationStore {

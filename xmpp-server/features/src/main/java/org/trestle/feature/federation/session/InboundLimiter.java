@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.RateLimit;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.feature.federation.policy.FederationLimit;
 import org.trestle.feature.federation.policy.FederationPolicy;
 

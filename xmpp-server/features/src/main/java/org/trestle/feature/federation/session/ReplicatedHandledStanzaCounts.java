@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.budget.BoundedMap;
 
 /**
  * Keeps the handled counts (XEP-0198 5) of resumable inbound streams from other servers. Each count is replicated to

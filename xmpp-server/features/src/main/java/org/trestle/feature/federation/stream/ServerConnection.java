@@ -28,7 +28,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;

@@ -3,7 +3,7 @@ package org.trestle.feature.jitsi.token;
 import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.net.outbound.OutboundHttpClient;
 import org.trestle.net.outbound.OutboundHttpDefaults;
 

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 
 /**
  * Caches key files by URL, and lets all logins that need the same file share one download. Thread-safe.

@@ -1,8 +1,8 @@
 package org.trestle.feature.muc.admin;
 
 import java.util.List;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.muc.model.RoomConfig;
 import org.trestle.feature.muc.store.RoomCreationSettings;
 import org.trestle.feature.muc.store.RoomCreationSettings.Creators;

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.base.io.UnreadableDataException;
 import org.trestle.feature.muc.model.ArchivedMessage;
 import org.trestle.feature.muc.model.HistoryEntry;
 import org.trestle.feature.muc.model.RoomException;

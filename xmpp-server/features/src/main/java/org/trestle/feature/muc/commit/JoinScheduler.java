@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.feature.muc.store.RoomStore;

@@ -2,10 +2,10 @@ package org.trestle.feature.muc.commit;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;
-import org.trestle.cluster.budget.KeyedRateLimiter;
-import org.trestle.cluster.budget.LimitedRate;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.PrincipalClass;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;

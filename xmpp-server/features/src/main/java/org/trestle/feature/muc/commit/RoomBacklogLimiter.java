@@ -2,11 +2,11 @@ package org.trestle.feature.muc.commit;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.budget.BudgetShares;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;

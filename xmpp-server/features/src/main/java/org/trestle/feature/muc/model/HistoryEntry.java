@@ -5,7 +5,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.feature.muc.model.RoomEvent.GroupMessage;
 
 /**

@@ -1,8 +1,8 @@
 package org.trestle.feature.muc.model;
 
 import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.protocol.jid.Jid;
 
 /**

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.xml.Element;
 

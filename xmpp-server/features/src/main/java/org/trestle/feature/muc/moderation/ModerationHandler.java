@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.Retraction;
 import org.trestle.feature.muc.model.Role;

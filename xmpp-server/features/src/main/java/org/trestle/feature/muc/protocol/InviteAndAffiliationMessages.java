@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.AffiliationAnnouncements;
 import org.trestle.feature.muc.model.LiveRoom;

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.Principal;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomException;

@@ -2,7 +2,7 @@ package org.trestle.feature.muc.store;
 
 import java.util.Collections;
 import java.util.Map;
-import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.jid.BareJid;
 
 /**

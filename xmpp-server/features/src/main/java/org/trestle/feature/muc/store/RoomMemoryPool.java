@@ -1,6 +1,6 @@
 package org.trestle.feature.muc.store;
 
-import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.base.budget.LimitedResource;
 
 /**
  * A part of the memory for rooms that is shared by users with the same level of trust. Each pool has a guaranteed

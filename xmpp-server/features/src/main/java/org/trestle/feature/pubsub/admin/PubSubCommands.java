@@ -1,8 +1,8 @@
 package org.trestle.feature.pubsub.admin;
 
 import java.util.List;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.pubsub.PubSubAdministration;
 import org.trestle.feature.pubsub.PubSubAdministration.NodeSummary;
 import org.trestle.protocol.jid.Jid;

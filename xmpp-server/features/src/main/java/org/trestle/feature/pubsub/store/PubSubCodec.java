@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.feature.pubsub.model.PubSubAffiliation;
 import org.trestle.feature.pubsub.model.PubSubConfig;
 import org.trestle.feature.pubsub.model.PubSubLimits;

@@ -1,8 +1,8 @@
 package org.trestle.feature.pubsub.vcard;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.feature.pubsub.store.PubSubIndexStore;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;

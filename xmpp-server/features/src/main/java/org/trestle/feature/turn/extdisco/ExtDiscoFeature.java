@@ -2,8 +2,8 @@ package org.trestle.feature.turn.extdisco;
 
 import java.util.List;
 import java.util.Objects;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;

@@ -1,7 +1,7 @@
 package org.trestle.feature.upload.catalog;
 
 import java.time.Duration;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.base.io.VersionedEncoding;
 
 /**
  * The cluster's rules for uploads.

@@ -16,7 +16,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 
 /** Connects the blocking code of this package with event loops and with the cluster's asynchronous interfaces. */
 public final class BlockingAsyncAdapter {

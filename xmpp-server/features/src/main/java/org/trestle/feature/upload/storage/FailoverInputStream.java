@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 
 /** Reads a blob from the first source that works, and continues at the same offset with the next one after a failure. */
 final class FailoverInputStream extends InputStream {

@@ -13,10 +13,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.store.blob.DiskBlobStore;
 
 /**

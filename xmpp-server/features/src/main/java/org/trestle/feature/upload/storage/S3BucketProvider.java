@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.net.outbound.OutboundHttpDefaults;

@@ -12,7 +12,7 @@ import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.store.blob.VerifyingInputStream;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.net.peer.ConnectionPeer;
 

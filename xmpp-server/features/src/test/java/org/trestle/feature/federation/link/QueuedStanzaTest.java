@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Principal;
-import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.protocol.stanza.Message;
 
 final class QueuedStanzaTest {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.cluster.budget.Principal;
+import org.trestle.base.budget.Principal;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationPolicy;
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.BareJid;
 
 final class ConcurrentJoinLimiterTest {

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.store.blob.BlobStore;
 
 /** A place that keeps backups by name. A name is valid as a {@link BlobStore#NAME}. All methods block. */

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.trestle.cluster.api.FailureCauses;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.runtime.shell.ConsoleException;

@@ -3,7 +3,7 @@ package org.trestle.operations.certificates.acme;
 import java.net.URI;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.HostName;

@@ -2,9 +2,9 @@ package org.trestle.operations.certificates.acme;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.HandlerPolicy;
-import org.trestle.cluster.budget.RequestCost;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.HandlerPolicy;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;

@@ -16,8 +16,8 @@ import org.shredzone.acme4j.exception.AcmeLazyLoadingException;
 import org.shredzone.acme4j.exception.AcmeProtocolException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.certificates.acme.AcmeStore.Issued;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * Determines when to renew a certificate: within the window that the CA suggests (ACME Renewal Information, RFC 9773), or

@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.trestle.admin.alarm.Alarm;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector.ReportedAlarm;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -16,7 +17,6 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The {@code xmpp alarms} command. */
 public final class AlarmCommands implements Subsystem {

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BackgroundTaskHealth;
 
 /** Raises an alarm for each background task whose {@link BackgroundTaskHealth} reports that it is failing. */
 public final class BackgroundTaskAlarms implements AlarmTracker.Source {

@@ -10,10 +10,10 @@ import java.util.function.Supplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.LoginRefusalCause;
-import org.trestle.text.TerminalEscaper;
 import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RejectedRequestTracker;
 

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.feature.turn.external.ExternalTurnServer;
 import org.trestle.feature.turn.external.ExternalTurnServerStatus.Status;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;

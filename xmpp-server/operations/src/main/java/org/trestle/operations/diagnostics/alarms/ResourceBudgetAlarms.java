@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.ResourceBudget;
 
 /**
  * Raises an alarm for each node-wide resource limit ({@link ResourceBudget}) that is nearly exhausted or has recently caused a

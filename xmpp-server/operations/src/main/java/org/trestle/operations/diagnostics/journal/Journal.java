@@ -15,13 +15,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.disk.DurableFiles;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.StringRowJsonCodec;
 

@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -14,7 +15,6 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ObservedLeaderChange;
-import org.trestle.cluster.time.Timers;
 
 /**
  * Records the cluster events that this node observes. Events are recorded only while the node is serving clients. After

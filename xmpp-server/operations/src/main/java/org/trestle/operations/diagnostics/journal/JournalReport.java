@@ -6,12 +6,12 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.journal.Timeline.Event;
 import org.trestle.operations.diagnostics.journal.Timeline.TermSummary;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /** Formats the journal as text and JSON. */
 final class JournalReport {

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.logs.LogBuffer;
 import org.trestle.runtime.query.ClusterQuery;
 

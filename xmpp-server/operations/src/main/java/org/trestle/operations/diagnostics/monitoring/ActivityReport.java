@@ -10,12 +10,12 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor.NodeLoad;
 import org.trestle.operations.diagnostics.monitoring.CallBridgeNodeLocator.Location;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.text.TerminalEscaper;
 
 /** Formats load, activity and log lines as text and JSON. */
 final class ActivityReport {

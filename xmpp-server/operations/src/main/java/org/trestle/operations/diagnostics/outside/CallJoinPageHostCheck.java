@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.client.ProbeTlsConnection;
 import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
-import org.trestle.text.TerminalEscaper;
 
 /**
  * Checks a host name under which guests open the web page for joining calls. The name must lead to this cluster,

@@ -4,7 +4,7 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.stream.Stream;
-import org.trestle.turn.policy.IpNetwork;
+import org.trestle.base.address.IpNetwork;
 
 /** The networks behind the firewall. Traffic from them proves nothing about reachability from outside. */
 public record InternalNetworkRanges(List<IpNetwork> networks) {

@@ -13,7 +13,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.dns.DnsResolver;
-import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.runtime.config.HostName;
@@ -26,7 +27,6 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.pki.Certificates;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The command {@code trestle probe outside}, which runs without a node. */
 public final class OutsideProbeCommand {

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.turn.policy.IpNetwork;
 import org.trestle.turn.probe.ProbeLogin;
 
 /**

@@ -16,8 +16,9 @@ import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.IdnConverter;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.IdnConverter;
 import org.trestle.operations.dns.SrvTargets;
 import org.trestle.operations.dns.SrvTargets.Target;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -26,7 +27,6 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.query.ClusterQuery;
-import org.trestle.text.TerminalEscaper;
 import org.trestle.turn.journal.RejectedRequestTracker;
 
 /**

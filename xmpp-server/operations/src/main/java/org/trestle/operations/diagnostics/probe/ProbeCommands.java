@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.CommandDefinition;
@@ -21,7 +22,6 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.query.ClusterQuery.Replies;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The command {@code probe callbridge}. */
 public final class ProbeCommands implements Subsystem {

@@ -14,7 +14,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.calls.quality.CallQualityLog;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.net.SubjectAltNames;
@@ -35,7 +36,6 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 

@@ -1,10 +1,10 @@
 package org.trestle.operations.diagnostics.reachability;
 
 import java.time.Duration;
+import org.trestle.base.address.IpNetwork;
 import org.trestle.operations.diagnostics.outside.InternalNetworkRanges;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
-import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The {@code trestle.doctor} options.

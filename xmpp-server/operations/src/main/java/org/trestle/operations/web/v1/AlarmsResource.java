@@ -2,12 +2,12 @@ package org.trestle.operations.web.v1;
 
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker.ActiveAlarm;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector.ReportedAlarm;
 import org.trestle.protocol.xml.Element;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The {@code system/alarms} resource, which lists the alarms of all nodes. */
 final class AlarmsResource {

@@ -3,13 +3,13 @@ package org.trestle.operations.web.v1;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.protocol.xml.Element;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** An error that is returned as a {@code failureDetails} element. */
 final class ApiV1Exception extends Exception {

@@ -15,10 +15,11 @@ import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.admin.web.login.AdminPrincipal;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.budget.AccessRule;
+import org.trestle.base.budget.HandlerPolicy;
+import org.trestle.base.budget.RequestCost;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.budget.AccessRule;
-import org.trestle.cluster.budget.HandlerPolicy;
-import org.trestle.cluster.budget.RequestCost;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.live.ParticipantControl;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
@@ -28,7 +29,6 @@ import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Serves {@code /api/v1/…} to administrators. */

@@ -7,7 +7,8 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.feature.turn.external.ExternalTurnServer;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
 import org.trestle.feature.turn.external.ExternalTurnServerStatus;
@@ -16,7 +17,6 @@ import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.protocol.xml.Element;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.turn.stun.TransportAddress;
 
 /** The {@code turnServers} resource, which manages external TURN servers. */
 final class TurnServersResource {

@@ -17,9 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.base.address.TransportAddress;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.cluster.time.Timers;
 import org.trestle.feature.turn.external.ExternalTurnServer;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
@@ -32,7 +33,6 @@ import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
-import org.trestle.turn.stun.TransportAddress;
 
 /** Tests when each source raises and clears its alarms. */
 @Timeout(180)

@@ -14,11 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
-import org.trestle.cluster.time.SystemTimers;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.time.SystemTimers;
 
 final class ResourceAlarmsTest {
     private static final long MIB = 1 << 20;

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeDownReason;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.query.StringRowJsonCodec;
 
 /** The journal of a night in which the second of three nodes was the leader and was killed. */

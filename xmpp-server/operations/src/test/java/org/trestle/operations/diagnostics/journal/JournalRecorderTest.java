@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterSessionDirectory.Cause;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.sim.SimTimers;
 
 /** Tests how call bridge connections and disconnections in the session directory are recorded. */
 final class JournalRecorderTest {

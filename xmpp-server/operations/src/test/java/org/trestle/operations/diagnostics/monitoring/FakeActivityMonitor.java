@@ -3,8 +3,8 @@ package org.trestle.operations.diagnostics.monitoring;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.logs.LogBuffer;
 import org.trestle.runtime.logs.LogLine;
 

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.calls.quality.CallQualityLog;
@@ -31,7 +32,6 @@ import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.Transport;
-import org.trestle.turn.stun.TransportAddress;
 import org.trestle.xmpp.stream.LoginListener;
 
 /** The reachability checks of one node, with a clock and relays that the test controls. */

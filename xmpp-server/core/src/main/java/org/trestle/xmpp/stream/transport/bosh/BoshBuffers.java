@@ -1,7 +1,7 @@
 package org.trestle.xmpp.stream.transport.bosh;
 
 import java.util.concurrent.Executor;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.buffer.EvictingMemoryBudget;
 

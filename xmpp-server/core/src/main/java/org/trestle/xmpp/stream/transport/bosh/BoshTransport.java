@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.base.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;

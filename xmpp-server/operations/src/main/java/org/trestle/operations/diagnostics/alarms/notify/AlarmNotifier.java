@@ -18,13 +18,13 @@ import java.util.stream.Stream;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.alarm.AlarmTracker.ActiveAlarm;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.query.StringRowJsonCodec;
 
 /**

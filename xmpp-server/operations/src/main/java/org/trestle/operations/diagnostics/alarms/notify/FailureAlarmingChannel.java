@@ -2,7 +2,7 @@ package org.trestle.operations.diagnostics.alarms.notify;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
-import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BackgroundTaskHealth;
 
 /** Raises an alarm while notifications cannot be delivered by mail or by webhook. */
 final class FailureAlarmingChannel implements NotificationChannel {

@@ -1,6 +1,7 @@
 package org.trestle.operations.diagnostics.alarms.notify;
 
 import java.util.List;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.alarms.notify.AlarmNotifier.TestResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -8,7 +9,6 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.text.TerminalEscaper;
 
 /** The {@code xmpp alarms test} command. */
 public final class NotificationCommands implements Subsystem {

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.IdnConverter;
+import org.trestle.base.address.IdnConverter;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;

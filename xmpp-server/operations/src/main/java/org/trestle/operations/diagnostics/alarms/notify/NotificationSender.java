@@ -10,8 +10,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.time.Timers;
-import org.trestle.text.TerminalEscaper;
+import org.trestle.base.text.TerminalEscaper;
+import org.trestle.base.time.Timers;
 
 /** Sends notifications sequentially, with retries and an hourly rate limit. Thread-safe. */
 final class NotificationSender {

@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.cluster.sim.SimTimers;
 import org.trestle.operations.diagnostics.alarms.BackgroundTaskAlarms;
 
 /** Tests notifications against local mail and HTTP servers. */

@@ -4,8 +4,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.time.Timers;
 
 /** Provides fake notification channels that accept every message. */
 public final class FakeAlarmNotifier {

@@ -25,7 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.cluster.time.Timers;
+import org.trestle.base.time.Timers;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Security;

@@ -1,7 +1,0 @@
-/**
- * The clock and timers, abstracted so that whole clusters can run on simulated time. Imports no other Trestle package.
- */
-@NullMarked
-package org.trestle.cluster.time;
-
-import org.jspecify.annotations.NullMarked;

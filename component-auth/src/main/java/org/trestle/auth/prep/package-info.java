@@ -1,8 +1,0 @@
-/**
- * Validates user names, passwords and bare JIDs, and converts them to canonical form (RFC 7622, RFC 8265). Imports no
- * other Trestle package.
- */
-@NullMarked
-package org.trestle.auth.prep;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,96 @@
+package org.trestle.base.io;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+
+/**
+ * The encoding of row values and small inter-node messages: one byte with the format version, followed by the fields.
+ *
+ * @param version starts at 1; a later version reads what an earlier one wrote, and an earlier version rejects a later
+ *     format
+ */
+public record VersionedEncoding(int version) {
+
+    /** Writes the fields of one value, which follow the version byte. */
+    public interface Writer {
+        void write(DataOutputStream out) throws IOException;
+    }
+
+    /** Reads the fields in the order in which they were written. */
+    public interface Reader<T> {
+        T read(DataInputStream in) throws IOException;
+    }
+
+    public byte[] write(Writer fields) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            write(bytes, fields);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Like {@link #write(Writer)}, but streams the bytes. */
+    public void write(OutputStream to, Writer fields) throws IOException {
+        DataOutputStream out = new DataOutputStream(to);
+        out.writeByte(version);
+        fields.write(out);
+        out.flush();
+    }
+
+    /**
+     * Decodes the bytes. Throws {@link UnreadableDataException} if they are corrupt or have a newer version, and no other
+     * exception.
+     */
+    public <T> T read(byte[] bytes, Reader<T> fields) {
+        try {
+            return fields.read(open(new ByteArrayInputStream(bytes)));
+        } catch (UnreadableDataException known) {
+            throw known;
+        } catch (EOFException cut) {
+            throw UnreadableDataException.damaged("it is truncated", cut);
+        } catch (IOException | RuntimeException damaged) {
+            throw UnreadableDataException.damaged(String.valueOf(damaged.getMessage()), damaged);
+        }
+    }
+
+    /** Checks the version and returns a stream positioned at the first field. */
+    public DataInputStream open(InputStream from) throws IOException {
+        DataInputStream in = new DataInputStream(from);
+        int written = in.readUnsignedByte();
+        if (written > version) {
+            throw UnreadableDataException.newer();
+        }
+        if (written < version) {
+            throw UnreadableDataException.damaged("its format version is " + written + " instead of " + version, null);
+        }
+        return in;
+    }
+
+    /** Writes a byte array, prefixed with its length in four bytes. */
+    public static void bytes(DataOutputStream out, byte[] value) throws IOException {
+        out.writeInt(value.length);
+        out.write(value);
+    }
+
+    public static byte[] bytes(DataInputStream in) throws IOException {
+        int length = in.readInt();
+        if (length < 0) {
+            throw new IOException("invalid field length " + length);
+        }
+        // readNBytes allocates only as much memory as the input contains, so a corrupt length is harmless.
+        byte[] value = in.readNBytes(length);
+        if (value.length < length) {
+            throw new EOFException();
+        }
+        return value;
+    }
+}

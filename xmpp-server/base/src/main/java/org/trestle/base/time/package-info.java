@@ -1,0 +1,7 @@
+/**
+ * The clock and timers, abstracted so that whole clusters can run on simulated time. Imports no other Trestle package.
+ */
+@NullMarked
+package org.trestle.base.time;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,91 @@
+package org.trestle.architecture;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.lang.ArchRule;
+import java.util.LinkedHashMap;
+import java.util.List;
+import org.trestle.base.budget.BoundedMap;
+
+/** Rules that recognize a private copy of a shared mechanism. */
+final class SharedMechanismRules {
+    private static final String CLUSTER = "org.trestle.cluster.";
+
+    static final ArchRule BOUNDED_MAPS = noClasses()
+            .that()
+            .doNotBelongToAnyOf(BoundedMap.class)
+            .and()
+            .resideOutsideOfPackage("org.trestle.turn..") // The relay depends on no other module.
+            .should()
+            .beAssignableTo(LinkedHashMap.class)
+            .orShould()
+            .callConstructor(LinkedHashMap.class, int.class, float.class, boolean.class)
+            .because("BoundedMap evicts the eldest entry");
+
+    static final ArchRule CONDITIONAL_COMMITS = noClasses()
+            .that(DescribedPredicate.describe("count attempts", SharedMechanismRules::countsAttempts))
+            .and()
+            .haveNameNotMatching(CLUSTER + "task.OptimisticUpdate(\\$.*)?")
+            .should()
+            .callMethod(CLUSTER + "api.Tables$Outcome", "applied")
+            .because("OptimisticUpdate retries a commit after a conflict");
+
+    static final ArchRule LEADER_TASKS = noClasses()
+            .that(DescribedPredicate.describe(
+                    "may run only while XMPP is enabled", SharedMechanismRules::belongsToXmpp))
+            .should()
+            .accessField(CLUSTER + "api.NodeRole", "LEADER")
+            .orShould()
+            .callMethod(CLUSTER + "api.ClusterStatus", "leader")
+            .because("the leader may have XMPP disabled, and ClusterTask then lets another node act");
+
+    /** The code that may read the machine's wall clock. None of it dates or expires the cluster's data. */
+    private static final String MACHINE_CLOCK_USERS = String.join(
+            "|",
+            // The clock itself, and the assembly of a node, which passes it to the cluster.
+            "base.time.SystemTimers|node.NodeRuntime|node.WitnessWiring",
+            // Atomix requires dates in its configurations, and compares its heartbeats with the wall clock.
+            "cluster.raft.(MembershipChange|LightweightHeartbeats)",
+            // Programs that are no members, and commands that run without a node.
+            "(edge|bridge|turn)\\..*|node.TurnMain|operations.diagnostics.doctor.StartupDiagnosis",
+            // Checks of what another program would accept now, and the Date header.
+            "operations.diagnostics.(outside\\..*|probe.ComponentPortProbe)|net.RemoteServerTrustManager|net.http.ResponseWriter",
+            // Certificates that an operator supplies or creates on this machine, and the one for an ACME challenge.
+            "admin.certificates.(PkiCommands|TlsIdentityArgumentLoader)|runtime.pki.Certificates",
+            "operations.certificates.acme.AcmeChallengeKeyManager");
+
+    static final ArchRule CLUSTER_TIME = noClasses()
+            .that()
+            .haveNameNotMatching("org.trestle.(" + MACHINE_CLOCK_USERS + ")(\\$.*)?")
+            .should()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "the machine's wall clock is read", access -> isMachineClock(access.getTarget())))
+            .because("Timers.now is the cluster time, which no single clock can move");
+
+    static final List<ArchRule> ALL = List.of(BOUNDED_MAPS, CONDITIONAL_COMMITS, LEADER_TASKS, CLUSTER_TIME);
+
+    private SharedMechanismRules() {}
+
+    private static boolean isMachineClock(AccessTarget target) {
+        return target.getFullName()
+                .matches("java.lang.System.currentTimeMillis\\(\\)|java.time.\\w+.(now|system\\w*)\\(.*"
+                        + "|java.util.(Date.<init>\\(\\)|Calendar.getInstance.*)|java.security.cert.X509Certificate.checkValidity\\(\\)"
+                        + "|org.trestle.base.time.SystemTimers.<init>.*");
+    }
+
+    private static boolean countsAttempts(JavaClass type) {
+        return type.getFields().stream()
+                .anyMatch(field -> field.getName().matches("MAX_(.*_)?(ATTEMPTS|CONFLICTS|RETRIES)"));
+    }
+
+    /** LDAP, TURN and uploads are features whose tasks run even while XMPP is disabled. */
+    private static boolean belongsToXmpp(JavaClass type) {
+        return type.getPackageName().matches("org\\.trestle\\.(xmpp|server|feature(?!\\.(ldap|turn|upload)))\\b.*")
+                || type.getDirectDependenciesFromSelf().stream()
+                        .anyMatch(dependency ->
+                                dependency.getTargetClass().getSimpleName().matches("Feature(Services|Context)"));
+    }
+}
