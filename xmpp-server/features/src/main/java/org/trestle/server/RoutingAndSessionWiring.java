@@ -235,7 +235,9 @@ final class RoutingAndSessionWiring {
         features.iqResponses(
                 ComponentIqRequester.PREFIX, AccessRule.COMPONENTS.costing(RequestCost.MEMORY), requests::onResponse);
         context = new EndpointContext(
+                cluster::self,
                 router,
+                fromLog,
                 dependencies.limits(),
                 timers,
                 new SessionMeters(dependencies.registry()),

@@ -250,8 +250,9 @@ final class StreamDrainer {
             if (keep) {
                 handOver(session, Duration.ofNanos(now - since));
             } else if (redirector != null) {
-                session.redirectWhenDrained(
-                        () -> redirector.next(session.stream().connectionPeer()), now - since > ACK_TIMEOUT.toNanos());
+                session.lifecycle()
+                        .redirectWhenDrained(
+                                () -> redirector.next(session.connectionPeer()), now - since > ACK_TIMEOUT.toNanos());
             }
         }
     }
@@ -286,7 +287,7 @@ final class StreamDrainer {
     }
 
     private void handOver(ClientSession session, Duration waited) {
-        session.detach();
+        session.lifecycle().disconnectForDrain();
         if (handover.canMoveDetached() && (shutdown != null || waited.compareTo(RESUME_GRACE) >= 0)) {
             handover.offer(session, waited.compareTo(ACK_TIMEOUT) > 0);
         }

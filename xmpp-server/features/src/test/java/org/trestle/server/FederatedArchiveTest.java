@@ -14,6 +14,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.server.FederatedNetwork.Site;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 
 /** Tests the archiving of conversations with users of remote domains. */
 final class FederatedArchiveTest extends ArchiveFixture {
@@ -42,7 +43,7 @@ final class FederatedArchiveTest extends ArchiveFixture {
 
         @Override
         public void stanza(Stanza stanza) {
-            context().router().route(stanza, this);
+            handle(stanza);
         }
 
         @Override
@@ -56,17 +57,17 @@ final class FederatedArchiveTest extends ArchiveFixture {
         }
 
         @Override
-        public String sequenceId() {
-            return "stream";
+        protected StreamPosition receivedPosition() {
+            return new StreamPosition("stream", number, false);
         }
 
         @Override
-        public int sequenceNumber() {
-            return number;
+        public void handle(Stanza stanza) {
+            context().router().route(stanza, this);
         }
 
         @Override
-        public void deferAckUntil(CompletionStage<?> written) {
+        protected void deferReceivedAckUntil(CompletionStage<?> written) {
             acknowledgement.complete(written);
         }
 

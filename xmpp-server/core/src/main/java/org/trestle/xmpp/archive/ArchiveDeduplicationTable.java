@@ -8,8 +8,8 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 
@@ -78,7 +78,7 @@ public final class ArchiveDeduplicationTable {
      * client's stanza, so each has a channel of its own.
      */
     public static void requireNewCopy(Change.Builder change, ForwardedSource copy) {
-        Endpoint sender = copy.sender();
+        ConnectedPeer sender = copy.sender();
         if (sender.address() instanceof FullJid
                 && sender.isResumable()
                 && copy.index() < COPY_CHANNELS

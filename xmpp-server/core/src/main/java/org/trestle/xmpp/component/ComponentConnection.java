@@ -1,14 +1,10 @@
 package org.trestle.xmpp.component;
 
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
-import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -17,11 +13,11 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
@@ -45,8 +41,6 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private final ComponentStanzaAckCounter sequence;
     private final SenderStanzaSequencer order =
             new SenderStanzaSequencer(context().router().paths(), loop(), SenderStanzaSequencer.Scope.RECIPIENT);
-    private final SenderStanzaSequencer.Sender inbound =
-            new EndpointStanzaSequencerAdapter(this, this::dispatch, this::pending);
 
     /** Null unless the peer is a connector or the packaged bridge. */
     private final @Nullable ConnectorAcknowledgements connector;
@@ -103,26 +97,10 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         return connector != null;
     }
 
-    /** The node cannot tell which of a connector's stanzas have been sent over another connection before. */
-    @Override
-    public boolean mayBeResending() {
-        return connector != null;
-    }
-
     /** A connection that is not open acknowledges nothing more, so a connector continues on its other one. */
     @Override
     public boolean willResend() {
         return connector != null && !isOpen() && !stream().endedByPeer();
-    }
-
-    @Override
-    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
-        if (willResend()) {
-            return CompletableFuture.failedFuture(
-                    new ClusterUnavailableException("the connection has closed; nothing was written"));
-        }
-        return tables.awaitOutcome(
-                connector == null ? tables.commit(change) : tables.commitInEpoch(components.node(), change));
     }
 
     @Override
@@ -199,11 +177,12 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             sequence.handleRequest(iq);
         } else {
             sequence.next();
-            order.receive(addressed, inbound);
+            order.receive(addressed, this);
         }
     }
 
-    private void dispatch(Stanza stanza) {
+    @Override
+    public void handle(Stanza stanza) {
         if (order.deferredPosition() == null || !willResend()) {
             context().router().routeReceived(stanza, this);
         }
@@ -224,26 +203,16 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         return order;
     }
 
+    /** The node cannot tell which of a connector's stanzas have been sent over another connection before. */
     @Override
-    public String sequenceId() {
-        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
-        return deferred == null ? sequence.name() : deferred.sequenceId();
+    protected StreamPosition receivedPosition() {
+        int number = context().replication().supportsFailover() ? sequence.number() : 0;
+        return new StreamPosition(sequence.name(), number, connector != null);
     }
 
     @Override
-    public void deferAckUntil(CompletionStage<?> written) {
-        if (!order.track(written)) {
-            sequence.deferAckUntil(written);
-        }
-    }
-
-    @Override
-    public int sequenceNumber() {
-        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
-        if (deferred != null) {
-            return deferred.sequenceNumber();
-        }
-        return context().replication().supportsFailover() ? sequence.number() : 0;
+    protected void deferReceivedAckUntil(CompletionStage<?> written) {
+        sequence.deferAckUntil(written);
     }
 
     @Override

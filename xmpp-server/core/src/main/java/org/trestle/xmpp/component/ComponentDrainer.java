@@ -123,8 +123,6 @@ public final class ComponentDrainer {
                 .detach(domain, connection.id())
                 .thenCompose(done -> cluster.tables().awaitAppliedEverywhere());
         removed.whenComplete((done, failed) -> timers.after(
-                IN_FLIGHT_GRACE,
-                () -> connection.closeAfterDrain(
-                        redirector.next(connection.stream().connectionPeer()))));
+                IN_FLIGHT_GRACE, () -> connection.closeAfterDrain(redirector.next(connection.connectionPeer()))));
     }
 }

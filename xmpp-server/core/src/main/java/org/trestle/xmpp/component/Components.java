@@ -16,7 +16,6 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -82,10 +81,6 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             }
         });
         this.revocationSubscription = names.callBridges().onRevoked(this::revoked);
-    }
-
-    NodeId node() {
-        return cluster.self();
     }
 
     ComponentDelivery delivery() {

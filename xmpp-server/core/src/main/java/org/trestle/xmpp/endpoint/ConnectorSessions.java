@@ -178,7 +178,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
      * Keeps a stanza that results from a log entry, and delivers it if that is this node's task. Every node must call this for
      * every such stanza, on the thread that applies the log.
      *
-     * @param author see {@link Endpoint#deliverFromLog(Stanza, LogPosition, Jid)}
+     * @param author see {@link Outbox#deliverFromLog(Stanza, LogPosition, Jid)}
      */
     public void sendFromLog(String id, Stanza stanza, long entry, @Nullable Jid author) {
         synchronized (lock) {
@@ -227,11 +227,14 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     private void deliver(Endpoint receiver, List<KeptStanza> stanzas) {
-        DeliveryServices.deliverFromLog(queue, receiver, () -> {
+        receiver.runInLogOrder(() -> {
             for (KeptStanza each : stanzas) {
                 if (isAllowed.test(each.stanza)) {
-                    receiver.deliverFromLog(
-                            each.stanza, new LogPosition(each.position.index(), each.position.count()), each.author);
+                    receiver.outbox()
+                            .deliverFromLog(
+                                    each.stanza,
+                                    new LogPosition(each.position.index(), each.position.count()),
+                                    each.author);
                 }
             }
         });

@@ -3,7 +3,6 @@ package org.trestle.xmpp.endpoint;
 import java.util.function.Supplier;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
-import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 
 /**
  * The parts through which the router and the features reach recipients other than by a direct write.
@@ -21,25 +20,5 @@ public record DeliveryServices(
     /** Returns the gateway through which stanzas reach other XMPP servers. */
     public FederationGateway remoteDomains() {
         return federation.get();
-    }
-
-    /**
-     * Runs a delivery on the recipient's event loop, in order with everything else that reaches the recipient. Must be
-     * called on the thread that applies the log.
-     */
-    public void deliverFromLog(Endpoint recipient, Runnable delivery) {
-        deliverFromLog(fromLog, recipient, delivery);
-    }
-
-    static void deliverFromLog(LogDeliveryQueue queue, Endpoint recipient, Runnable delivery) {
-        RecipientDeliverySequencer order = recipient.congestion().queued();
-        order.logQueued();
-        queue.now(recipient.loop(), () -> {
-            try {
-                delivery.run();
-            } finally {
-                order.logDelivered();
-            }
-        });
     }
 }

@@ -3,19 +3,27 @@ package org.trestle.xmpp.endpoint;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Tables;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Outbox.Delivery;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamError;
@@ -23,31 +31,14 @@ import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
- * A client session or a component connection, as seen by the rest of the server: a recipient of stanzas, and a source
+ * A client session or a component connection, as seen by the rest of the core: a recipient of stanzas, and a source
  * of stanzas that can be paused. It is confined to one event loop, except for the methods marked as thread-safe.
  *
  * <p>When the peer stops reading, the senders of its stanzas are paused ({@link CongestionTracker}), each only once and
  * for a limited time ({@link Backpressure}). Stanzas that still arrive are written, up to
  * {@link SessionLimits#maxExcessBytes}.
  */
-public abstract class Endpoint implements StanzaSource, StreamListener, ResumptionHooks {
-
-    /** The result of delivering a stanza to an endpoint. */
-    public enum Delivery {
-        /** The endpoint has accepted the stanza. */
-        ACCEPTED,
-        /**
-         * The endpoint has no room for the stanza, and the stanza is of a kind that cannot be bounced to its sender.
-         */
-        FULL,
-        /**
-         * The stanza was not accepted, because the recipient's queue has no room for this sender now. The recipient's
-         * stream stays open, even if the stanza cannot be bounced.
-         */
-        REFUSED,
-        /** The stream has closed, and the stanza was not written. */
-        CLOSED
-    }
+public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderStanzaSequencer.Sender {
 
     /** The states of an endpoint, in the order in which it can pass through them. */
     private enum State {
@@ -115,16 +106,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return id;
     }
 
-    /**
-     * Returns the ID under which this endpoint occupies rooms. It differs from {@link #id} only for a connector, whose
-     * {@linkplain ConnectorSessions session} outlasts its connections.
-     */
+    @Override
     public String sessionId() {
         return id;
     }
-
-    /** Returns the full JID of a session, or the domain of a component. */
-    public abstract Jid address();
 
     /** Returns the priority that {@link JidPriorityClassifier} gave this endpoint when it was created on this node. */
     @Override
@@ -132,7 +117,6 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return priority;
     }
 
-    /** Returns the principal to which this endpoint's work is charged. */
     @Override
     public final Principal principal() {
         Principal known = principal;
@@ -162,18 +146,21 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return stream;
     }
 
+    @Override
+    public final ConnectionPeer connectionPeer() {
+        return stream.connectionPeer();
+    }
+
     public final EndpointContext context() {
         return context;
     }
 
+    @Override
     public final EventLoop loop() {
         return loop;
     }
 
-    /**
-     * Runs a task on the endpoint's event loop, immediately if the caller is on that loop. The task is dropped if the
-     * loop has shut down.
-     */
+    @Override
     public final void onLoop(Runnable task) {
         if (loop.inEventLoop()) {
             task.run();
@@ -182,13 +169,26 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         }
     }
 
-    /** Queues a task on the endpoint's event loop behind all pending tasks, even if the caller is on that loop. */
+    @Override
     public final void runLater(Runnable task) {
         try {
             loop.execute(task);
         } catch (RejectedExecutionException stopped) {
             context.meters().lateTask();
         }
+    }
+
+    @Override
+    public final void runInLogOrder(Runnable delivery) {
+        RecipientDeliverySequencer order = congestion.queued();
+        order.logQueued();
+        context.fromLog().now(loop, () -> {
+            try {
+                delivery.run();
+            } finally {
+                order.logDelivered();
+            }
+        });
     }
 
     // The methods below send stanzas to the peer.
@@ -201,52 +201,13 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return congestion;
     }
 
-    /**
-     * Writes a stanza, and pauses {@code source} if the peer falls behind. A stanza that the server itself generated
-     * has a null source and is never dropped: if there is no room for it, the stream is closed.
-     */
-    public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source) {
-        return deliver(stanza, source, false, source == null ? null : source.priority(), StanzaOrigin.none());
+    public final Outbox outbox() {
+        return outbox;
     }
 
-    /**
-     * Like {@link #deliver(Stanza, StanzaSource)}, with additional parameters that the router supplies.
-     *
-     * @param copy whether other recipients also get this stanza
-     * @param sender the sender's priority, or null for the server's own stanzas
-     * @param origin identifies the stanza for duplicate detection after a failover
-     */
-    public final Delivery deliver(
-            Stanza stanza,
-            @Nullable StanzaSource source,
-            boolean copy,
-            @Nullable Priority sender,
-            StanzaOrigin origin) {
-        return outbox.deliver(stanza, source, copy, sender, origin);
-    }
-
-    /**
-     * Delivers a stanza from a chat room. Each node builds these stanzas from the Raft log for its own occupants. A
-     * stanza caused by an anonymous occupant is dropped if anonymous senders may not use more of this endpoint's
-     * outbound queue. This keeps anonymous users from filling the queue.
-     *
-     * @param author the real JID of the occupant who caused the stanza, or null if the stanza must not be dropped
-     */
-    public final void deliverFromLog(Stanza stanza, LogPosition position, @Nullable Jid author) {
-        if (author == null || !outbox.omits(stanza, author)) {
-            onLogPosition(position);
-            outbox.deliver(stanza, null, true, null, position);
-        }
-    }
-
-    /**
-     * Delivers a message that was committed to the Raft log for archiving; each node delivers it to its own endpoints.
-     * The result is {@link Delivery#REFUSED} if the queue has no room for this sender.
-     */
-    public final Delivery deliverFromLog(
-            Message message, LogPosition position, @Nullable StanzaSource source, boolean copy, Priority sender) {
-        onLogPosition(position);
-        return outbox.deliver(message, source, copy, sender, position);
+    @Override
+    public final boolean deliver(Stanza stanza, @Nullable StanzaSource source) {
+        return outbox.deliver(stanza, source) != Delivery.CLOSED;
     }
 
     /**
@@ -273,17 +234,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
 
     /** Handles a presence probe. By default it is delivered, because a component answers probes itself. */
     public Delivery handleProbe(Presence probe, @Nullable StanzaSource source) {
-        return deliver(probe, source);
-    }
-
-    /** Installs a client state indication queue, or removes it if null. Stanzas in the previous queue are sent. */
-    public final void setCsiQueue(@Nullable CsiQueue other) {
-        outbox.queue(other);
-    }
-
-    /** Returns whether a client state indication queue is installed. */
-    public final boolean hasCsiQueue() {
-        return outbox.hasCsiQueue();
+        return outbox.deliver(probe, source);
     }
 
     @Override
@@ -334,20 +285,88 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     /** Returns the object that keeps the peer's stanzas in order. */
     protected abstract SenderStanzaSequencer order();
 
+    /** Returns the numbers of the stanza that the peer has sent last. A stanza that waits for an earlier one keeps its own. */
+    protected abstract StreamPosition receivedPosition();
+
+    /** Defers the acknowledgement of the stanza that the peer has sent last. */
+    protected abstract void deferReceivedAckUntil(CompletionStage<?> written);
+
+    @Override
+    public final Jid addressOf(Stanza stanza) {
+        Jid from = stanza.from();
+        // A client may omit its resource, which the server adds later.
+        return from == null || address() instanceof FullJid ? address() : from;
+    }
+
+    @Override
+    public final StreamPosition defer(Stanza stanza, CompletionStage<?> handled) {
+        deferAckUntil(handled);
+        limitDeferred(stanza, handled);
+        return position();
+    }
+
+    protected void limitDeferred(Stanza stanza, CompletionStage<?> handled) {
+        pending(stanza, handled);
+    }
+
+    private StreamPosition position() {
+        StreamPosition deferred = order().deferredPosition();
+        return deferred == null ? receivedPosition() : deferred;
+    }
+
+    @Override
+    public final String sequenceId() {
+        return position().sequenceId();
+    }
+
+    @Override
+    public final int sequenceNumber() {
+        return position().sequenceNumber();
+    }
+
+    @Override
+    public final boolean mayBeResending() {
+        return position().mayBeResent();
+    }
+
+    @Override
+    public final void deferAckUntil(CompletionStage<?> written) {
+        if (!order().track(written)) {
+            deferReceivedAckUntil(written);
+        }
+    }
+
     /** Like {@link #deferAckUntil}, for a stanza that is already queued in order, so that later ones need not wait. */
     public final void deferOnlyAckUntil(CompletionStage<?> forwarded) {
         order().withoutWaiting(() -> deferAckUntil(forwarded));
     }
 
-    /**
-     * Accounts for the memory of a request from the peer until {@code done} completes, and stops reading from the peer
-     * while too many requests are pending. Runs on the endpoint's event loop.
-     */
+    @Override
+    public final CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        if (isSuperseded()) {
+            return CompletableFuture.failedFuture(
+                    new ClusterUnavailableException("this node no longer serves the stream; nothing was written"));
+        }
+        return tables.awaitOutcome(
+                resendsUnacknowledged() ? tables.commitInEpoch(context.self().get(), change) : tables.commit(change));
+    }
+
+    /** Returns whether this node has stopped serving the peer, which can continue only on another stream. Thread-safe. */
+    public boolean isSuperseded() {
+        return willResend();
+    }
+
+    /** Records a sender's sequence number and returns false if the stanza is a duplicate. Runs on the endpoint's event loop. */
+    public boolean isNew(String sender, int sequenceNumber) {
+        return true;
+    }
+
+    @Override
     public final void pending(Stanza request, CompletionStage<?> done) {
         pending.add(request, done);
     }
 
-    /** Stops reading from a peer that has exceeded a rate limit. Runs on the endpoint's event loop. */
+    @Override
     public final void pauseReadingFor(Duration time) {
         pending.pauseFor(time);
     }
@@ -542,11 +561,12 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return state == State.OPEN;
     }
 
+    @Override
     public final boolean isClosed() {
         return state == State.CLOSED;
     }
 
-    /** Ends the stream because there is no room for a stanza that cannot be bounced to its sender. Thread-safe. */
+    @Override
     public final void closeForOverrun() {
         onLoop(() -> {
             if (!isClosed()) {
@@ -558,7 +578,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         });
     }
 
-    /** Ends the stream, with an error unless it is null. The endpoint accepts no stanzas afterwards. Thread-safe. */
+    @Override
     public final void close(@Nullable StreamError error) {
         onLoop(() -> end(error));
     }
@@ -575,7 +595,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
      * Ends the stream gracefully: nothing more is sent, but the peer's in-flight stanzas are still handled. Runs on the
      * endpoint's event loop.
      */
-    protected final void closeGracefully(StreamError error) {
+    public final void closeGracefully(StreamError error) {
         if (isOpen()) {
             state = State.HALF_CLOSED;
             onDisconnected();
@@ -597,7 +617,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
             state = State.CLOSED;
             congestion.resumeSources();
             backpressure.clear();
-            outbox.queue(null);
+            outbox.setCsiQueue(null);
             stateChanged();
             onClosed();
         }

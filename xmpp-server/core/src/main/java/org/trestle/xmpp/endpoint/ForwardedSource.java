@@ -15,16 +15,16 @@ import org.trestle.base.budget.Priority;
  * @param onCommit receives the commit that archives the message, which must precede the sender's later stanzas
  */
 public record ForwardedSource(
-        Endpoint sender, String sequenceId, int sequenceNumber, int index, Consumer<CompletionStage<?>> onCommit)
+        ConnectedPeer sender, String sequenceId, int sequenceNumber, int index, Consumer<CompletionStage<?>> onCommit)
         implements StanzaSource {
 
     /** Must be called while the sender's stanza is being handled. Each recipient may get one stanza with this source. */
-    public static ForwardedSource of(Endpoint sender, int index) {
+    public static ForwardedSource of(ConnectedPeer sender, int index) {
         return new ForwardedSource(sender, sender.sequenceId(), sender.sequenceNumber(), index, sender::deferAckUntil);
     }
 
     /** Returns the source of a message that is sent after the handler of the sender's stanza has returned. */
-    public static ForwardedSource unnumbered(Endpoint sender, Consumer<CompletionStage<?>> onCommit) {
+    public static ForwardedSource unnumbered(ConnectedPeer sender, Consumer<CompletionStage<?>> onCommit) {
         return new ForwardedSource(sender, "", 0, 0, onCommit);
     }
 

@@ -4,16 +4,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.xmpp.endpoint.Endpoint.Delivery;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /**
  * Sends stanzas to one endpoint. It checks the memory limits, defers unimportant stanzas while the client is inactive
  * (XEP-0352), and writes all others to the stream. Confined to the event loop of the endpoint.
  */
-final class Outbox {
+public final class Outbox {
+    /** The result of delivering a stanza to an endpoint. */
+    public enum Delivery {
+        /** The endpoint has accepted the stanza. */
+        ACCEPTED,
+        /**
+         * The endpoint has no room for the stanza, and the stanza is of a kind that cannot be bounced to its sender.
+         */
+        FULL,
+        /**
+         * The stanza was not accepted, because the recipient's queue has no room for this sender now. The recipient's
+         * stream stays open, even if the stanza cannot be bounced.
+         */
+        REFUSED,
+        /** The stream has closed, and the stanza was not written. */
+        CLOSED
+    }
+
     /**
      * An unavailable presence of at most this size is always queued, even when other room stanzas from anonymous
      * occupants are dropped to save queue space.
@@ -33,11 +51,18 @@ final class Outbox {
         this.context = context;
     }
 
+    Delivery deliver(Stanza stanza, @Nullable StanzaSource source) {
+        return deliver(stanza, source, false, source == null ? null : source.priority(), StanzaOrigin.none());
+    }
+
     /**
-     * Delivers a stanza as described at {@link Endpoint#deliver(Stanza, StanzaSource, boolean, Priority,
-     * StanzaOrigin)}.
+     * Like {@link ConnectedPeer#deliver}, with additional parameters that the router supplies.
+     *
+     * @param copy whether other recipients also get this stanza
+     * @param sender the sender's priority, or null for the server's own stanzas
+     * @param origin identifies the stanza for duplicate detection after a failover
      */
-    Delivery deliver(
+    public Delivery deliver(
             Stanza stanza,
             @Nullable StanzaSource source,
             boolean copy,
@@ -60,6 +85,30 @@ final class Outbox {
             flush(deferred);
         }
         return send(stanza, source, copy, origin, refusable);
+    }
+
+    /**
+     * Delivers a stanza from a chat room. Each node builds these stanzas from the Raft log for its own occupants. A
+     * stanza caused by an anonymous occupant is dropped if anonymous senders may not use more of this endpoint's
+     * outbound queue. This keeps anonymous users from filling the queue.
+     *
+     * @param author the real JID of the occupant who caused the stanza, or null if the stanza must not be dropped
+     */
+    public void deliverFromLog(Stanza stanza, LogPosition position, @Nullable Jid author) {
+        if (author == null || !omits(stanza, author)) {
+            endpoint.onLogPosition(position);
+            deliver(stanza, null, true, null, position);
+        }
+    }
+
+    /**
+     * Delivers a message that was committed to the Raft log for archiving; each node delivers it to its own endpoints.
+     * The result is {@link Delivery#REFUSED} if the queue has no room for this sender.
+     */
+    public Delivery deliverFromLog(
+            Message message, LogPosition position, @Nullable StanzaSource source, boolean copy, Priority sender) {
+        endpoint.onLogPosition(position);
+        return deliver(message, source, copy, sender, position);
     }
 
     private Delivery send(
@@ -86,11 +135,7 @@ final class Outbox {
         return Delivery.ACCEPTED;
     }
 
-    /**
-     * Returns whether to drop a room stanza instead of queuing it for this endpoint. Only stanzas from anonymous
-     * authors are ever dropped. The purpose is to keep anonymous users from filling the queue of a registered user.
-     */
-    boolean omits(Stanza stanza, Jid author) {
+    private boolean omits(Stanza stanza, Jid author) {
         boolean omit = endpoint.priority() != Priority.ANONYMOUS
                 && !admission.isShort()
                 && !isSmallDeparture(stanza)
@@ -112,7 +157,7 @@ final class Outbox {
      * Replaces the queue that defers stanzas while the client is inactive (XEP-0352), and sends all stanzas from the
      * previous queue.
      */
-    void queue(@Nullable CsiQueue other) {
+    public void setCsiQueue(@Nullable CsiQueue other) {
         CsiQueue before = queue;
         queue = other;
         if (before != null) {
@@ -120,7 +165,7 @@ final class Outbox {
         }
     }
 
-    boolean hasCsiQueue() {
+    public boolean hasCsiQueue() {
         return queue != null;
     }
 

@@ -6,7 +6,7 @@ import org.trestle.cluster.api.Tables;
 
 /**
  * The operations through which the router and the features keep stanzas from being lost, duplicated or reordered when
- * an {@link Endpoint} is resumed on another stream or node. The defaults describe an endpoint that cannot be resumed.
+ * a {@link ConnectedPeer} is resumed on another stream or node. The defaults describe an endpoint that cannot be resumed.
  */
 public interface ResumptionHooks {
     /** Returns the endpoint's ID, which is unique in the cluster. Thread-safe. */
@@ -29,40 +29,26 @@ public interface ResumptionHooks {
      * Returns the sequence number of the inbound stanza being handled, for duplicate detection, or 0 if it has none.
      * Runs on the endpoint's event loop.
      */
-    default int sequenceNumber() {
-        return 0;
-    }
+    int sequenceNumber();
 
     /**
      * Returns the ID that, together with a {@linkplain #sequenceNumber sequence number}, identifies an inbound stanza
      * of this endpoint for duplicate detection. Runs on the endpoint's event loop.
      */
-    default String sequenceId() {
-        return id();
-    }
-
-    /**
-     * Records a sender's sequence number and returns false if the stanza is a duplicate. Runs on the endpoint's event
-     * loop.
-     */
-    default boolean isNew(String sender, int sequenceNumber) {
-        return true;
-    }
+    String sequenceId();
 
     /**
      * Returns whether the stanza being handled may be a duplicate, because it comes from a remote server that has
      * resumed its stream and is resending stanzas.
      */
-    default boolean mayBeResending() {
-        return false;
-    }
+    boolean mayBeResending();
 
     /**
      * Defers the acknowledgement of the inbound stanza being handled until {@code written} completes. A failure also
      * counts as completion, because the peer then receives an error. If the stanza is a change, the peer's later
      * stanzas wait for {@code written} too. Runs on the endpoint's event loop.
      */
-    default void deferAckUntil(CompletionStage<?> written) {}
+    void deferAckUntil(CompletionStage<?> written);
 
     /**
      * Commits a change that the peer has requested. Features must use this method instead of {@link Tables#commit},
@@ -70,9 +56,7 @@ public interface ResumptionHooks {
      * after the peer's newer requests. It does not fail while the change may still take effect, so the peer can safely
      * be told to try again. Thread-safe.
      */
-    default CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
-        return tables.awaitOutcome(tables.commit(change));
-    }
+    CompletionStage<Tables.Outcome> commit(Tables tables, Change change);
 
     /**
      * Returns whether the peer is expected to resume its session and resend its unacknowledged stanzas. This is the

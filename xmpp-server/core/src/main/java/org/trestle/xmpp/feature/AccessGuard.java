@@ -16,7 +16,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Applies the {@link AccessRule} of a handler to the sender of a stanza, and charges the cost of a request. Thread-safe. */
 final class AccessGuard {
@@ -70,7 +70,7 @@ final class AccessGuard {
      * Returns whether the rule admits a session to work that cannot be refused for its cost. The work uses up the
      * allowance for the session's requests, but causes no debt.
      */
-    boolean admitsAndCharges(HandlerPolicy policy, ClientSession session) {
+    boolean admitsAndCharges(HandlerPolicy policy, UserSession session) {
         Principal principal = session.principal();
         if (!policy.access().admits(principal.type())) {
             return false;

@@ -4,7 +4,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Keeps a credential from creating or changing a stronger one. An administrator's password opens the console and the HTTP
@@ -23,9 +23,9 @@ public record CredentialStrength(Accounts accounts, boolean opensConsole) {
     public static CredentialStrength of(FeatureServices services, Jid requester) {
         return new CredentialStrength(
                 services.accounts(),
-                services.localSession(requester) instanceof ClientSession session
+                services.localSession(requester) instanceof UserSession session
                         && session.loop().inEventLoop()
-                        && session.stream().isPasswordLogin()
+                        && session.isPasswordLogin()
                         && services.accounts().isAdmin(requester.bare().toString()));
     }
 

@@ -16,11 +16,11 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.InlineBindHandler;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionPushWakeupHook;
 import org.trestle.xmpp.session.StreamNegotiationHooks;
+import org.trestle.xmpp.session.UserSession;
 
 /** The services and extension points that a feature can use while it is being installed. */
 public interface FeatureContext {
@@ -160,7 +160,7 @@ public interface FeatureContext {
      * Registers the handler for a non-stanza element that a bound client sends. It runs on the client's event loop. For a
      * client that the policy does not admit, the element is unsupported.
      */
-    void nonza(String name, String namespace, HandlerPolicy policy, Consumer<ClientSession> handler);
+    void nonza(String name, String namespace, HandlerPolicy policy, Consumer<UserSession> handler);
 
     /**
      * Registers a listener for a session's initial available presence and each later change. It runs on the session's
@@ -168,7 +168,7 @@ public interface FeatureContext {
      *
      * @param name what the listener does, for the limits page
      */
-    void onAvailable(String name, HandlerPolicy policy, Consumer<ClientSession> listener);
+    void onAvailable(String name, HandlerPolicy policy, Consumer<UserSession> listener);
 
     /**
      * Registers the handler for IQ responses to the server itself whose ID starts with {@code prefix} and a hyphen. It

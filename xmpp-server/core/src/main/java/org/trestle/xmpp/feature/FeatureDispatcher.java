@@ -26,18 +26,18 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.route.LocalStanzaHandler;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.InlineBindHandler;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionPushWakeupHook;
 import org.trestle.xmpp.session.StreamNegotiationHooks;
+import org.trestle.xmpp.session.UserSession;
 import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /**
@@ -62,8 +62,8 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private @Nullable PresenceRules rules;
     private BiPredicate<Presence, Principal> admitsSubscription = (presence, sender) -> true;
     private InboundPresenceHandler inbound = (presence, account, sender) -> false;
-    private final List<Consumer<ClientSession>> available = new ArrayList<>();
-    private final Map<Nonza, Predicate<ClientSession>> nonzas = new HashMap<>();
+    private final List<Consumer<UserSession>> available = new ArrayList<>();
+    private final Map<Nonza, Predicate<UserSession>> nonzas = new HashMap<>();
     private final Map<String, Consumer<Iq>> answers = new HashMap<>();
     private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
     private final DomainServiceRegistry services = new DomainServiceRegistry();
@@ -387,7 +387,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public void nonza(String name, String namespace, HandlerPolicy policy, Consumer<ClientSession> handler) {
+    public void nonza(String name, String namespace, HandlerPolicy policy, Consumer<UserSession> handler) {
         declared.add(new DeclaredHandler.Nonza(name, namespace, policy));
         nonzas.put(new Nonza(name, namespace), session -> {
             boolean admitted = guard.admitsAndCharges(policy, session);
@@ -399,13 +399,13 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     /** Dispatches a non-stanza element to its feature. Returns false if no feature handles it. */
-    public boolean nonza(ClientSession session, Element element) {
-        Predicate<ClientSession> handler = nonzas.get(new Nonza(element.name(), element.namespace()));
+    public boolean nonza(UserSession session, Element element) {
+        Predicate<UserSession> handler = nonzas.get(new Nonza(element.name(), element.namespace()));
         return handler != null && handler.test(session);
     }
 
     @Override
-    public void onAvailable(String name, HandlerPolicy policy, Consumer<ClientSession> listener) {
+    public void onAvailable(String name, HandlerPolicy policy, Consumer<UserSession> listener) {
         declared.add(new DeclaredHandler.PresenceListener(name, policy));
         available.add(session -> {
             if (guard.admitsAndCharges(policy, session)) {
@@ -441,7 +441,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public boolean serverMessage(Message message, Endpoint sender) {
+    public boolean serverMessage(Message message, ConnectedPeer sender) {
         return privileges.handle(message, sender);
     }
 

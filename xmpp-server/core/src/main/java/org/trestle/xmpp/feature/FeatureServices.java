@@ -14,14 +14,14 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.DeliveryServices;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.DeviceNames;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * The parts of this node that features depend on.
@@ -50,12 +50,12 @@ public record FeatureServices(
      * edge proxy in the DMZ.
      */
     public boolean isOutside(Jid address) {
-        Endpoint endpoint = localSession(address);
-        return endpoint != null && endpoint.stream().connectionPeer().edge() != null;
+        ConnectedPeer endpoint = localSession(address);
+        return endpoint != null && endpoint.connectionPeer().edge() != null;
     }
 
     /** Returns the session with this address if it is on this node. */
-    public @Nullable Endpoint localSession(Jid address) {
+    public @Nullable ConnectedPeer localSession(Jid address) {
         Binding binding = binding(address);
         return binding == null ? null : endpoints.get(binding.session());
     }
@@ -73,7 +73,7 @@ public record FeatureServices(
     public @Nullable LoginCredential credentialOf(IqRequest request) {
         Jid from = request.iq().from();
         return from != null
-                        && localSession(from) instanceof ClientSession session
+                        && localSession(from) instanceof UserSession session
                         && session.loop().inEventLoop()
                 ? session.credential()
                 : null;
@@ -95,7 +95,7 @@ public record FeatureServices(
     }
 
     private LoginCredential currentCredential(Jid address) {
-        if (localSession(address) instanceof ClientSession session
+        if (localSession(address) instanceof UserSession session
                 && session.loop().inEventLoop()) {
             return session.credential();
         }
@@ -108,7 +108,7 @@ public record FeatureServices(
 
     /** Returns the principal to which the requests of this address are charged. */
     public Principal principalOf(Jid address) {
-        Endpoint session = localSession(address);
+        ConnectedPeer session = localSession(address);
         return session == null ? priorities().principal(address) : session.principal();
     }
 

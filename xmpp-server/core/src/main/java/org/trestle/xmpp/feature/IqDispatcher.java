@@ -8,7 +8,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 
@@ -54,9 +54,9 @@ final class IqDispatcher {
 
     private IqRequest request(Iq iq, Element element, @Nullable StanzaSource requester) {
         return new IqRequest(iq, element, reply -> {
-            if (requester instanceof Endpoint endpoint) {
+            if (requester instanceof ConnectedPeer endpoint) {
                 endpoint.onLoop(() -> {
-                    if (endpoint.deliver(reply, null) == Endpoint.Delivery.CLOSED) {
+                    if (!endpoint.deliver(reply, null)) {
                         router.route(reply, null);
                     }
                 });

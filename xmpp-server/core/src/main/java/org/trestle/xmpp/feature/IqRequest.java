@@ -7,7 +7,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaSource;
 
 /**
@@ -36,7 +36,7 @@ public record IqRequest(Iq iq, Element element, Consumer<Stanza> reply) {
      */
     public void handleInOrder(IqHandler handler, @Nullable StanzaSource requester) {
         if (iq.type() != Iq.Type.SET
-                || !(requester instanceof Endpoint endpoint)
+                || !(requester instanceof ConnectedPeer endpoint)
                 || !endpoint.loop().inEventLoop()) {
             handler.handle(this);
             return;

@@ -9,9 +9,9 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Wraps the presence rules to add two hooks. Subscription stanzas pass the features' routing filters first, and a
@@ -24,7 +24,7 @@ record PresenceRulesHookDecorator(
         RouteHooks hooks,
         StanzaRouter router,
         BiPredicate<Presence, Principal> admits,
-        List<Consumer<ClientSession>> listeners)
+        List<Consumer<UserSession>> listeners)
         implements PresenceRules {
 
     @Override
@@ -38,7 +38,7 @@ record PresenceRulesHookDecorator(
     }
 
     @Override
-    public void broadcast(ClientSession session, Presence presence, boolean initial, boolean toAccounts) {
+    public void broadcast(UserSession session, Presence presence, boolean initial, boolean toAccounts) {
         rules.broadcast(session, presence, initial, toAccounts);
         if (presence.type() == Presence.Type.AVAILABLE) {
             listeners.forEach(listener -> listener.accept(session));
@@ -46,7 +46,7 @@ record PresenceRulesHookDecorator(
     }
 
     @Override
-    public void migrated(ClientSession session) {
+    public void migrated(UserSession session) {
         rules.migrated(session);
         if (session.presence() != null) {
             listeners.forEach(listener -> listener.accept(session));
@@ -54,7 +54,7 @@ record PresenceRulesHookDecorator(
     }
 
     @Override
-    public void subscription(ClientSession session, Presence sent) {
+    public void subscription(UserSession session, Presence sent) {
         if (hooks.applyFilters(sent, session) != null) {
             router.route(sent, session);
         } else if (admits.test(sent.withFrom(session.address()), session.principal())) {

@@ -6,7 +6,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.stanza.Message;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * Connects the feature that grants gateways privileges (XEP-0356) with the features whose requests a gateway may make for a
@@ -14,8 +14,8 @@ import org.trestle.xmpp.endpoint.Endpoint;
  */
 public final class PrivilegeHooks {
     private final Map<String, IqHandler> handlers = new HashMap<>();
-    private Consumer<Endpoint> onConnected = component -> {};
-    private BiPredicate<Message, Endpoint> onMessage = (message, sender) -> false;
+    private Consumer<ConnectedPeer> onConnected = component -> {};
+    private BiPredicate<Message, ConnectedPeer> onMessage = (message, sender) -> false;
 
     PrivilegeHooks() {}
 
@@ -32,20 +32,20 @@ public final class PrivilegeHooks {
     }
 
     /** Sets the listener for new component connections. It runs on the connection's event loop. */
-    public void onComponentConnected(Consumer<Endpoint> listener) {
+    public void onComponentConnected(Consumer<ConnectedPeer> listener) {
         onConnected = listener;
     }
 
-    public void connected(Endpoint component) {
+    public void connected(ConnectedPeer component) {
         onConnected.accept(component);
     }
 
     /** Sets the handler for messages to the server itself, which returns false for a message that it does not understand. */
-    public void onServerMessage(BiPredicate<Message, Endpoint> handler) {
+    public void onServerMessage(BiPredicate<Message, ConnectedPeer> handler) {
         onMessage = handler;
     }
 
-    boolean handle(Message message, Endpoint sender) {
+    boolean handle(Message message, ConnectedPeer sender) {
         return onMessage.test(message, sender);
     }
 }

@@ -16,7 +16,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.policy.OpenedAddressStore;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Decides where guests and anonymous users may send stanzas. Anybody can become one, so every address is closed to them
@@ -89,7 +89,7 @@ public final class ReachPolicy {
     }
 
     private RouteHooks.@Nullable Refusal filter(Stanza stanza, @Nullable StanzaSource source) {
-        if (!(source instanceof ClientSession session)
+        if (!(source instanceof UserSession session)
                 || !isRestricted(session.principal().type())) {
             return null;
         }

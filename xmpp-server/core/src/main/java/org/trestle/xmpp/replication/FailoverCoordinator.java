@@ -122,7 +122,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         for (EventLoop loop : endpoints.loops()) {
             loop.execute(() -> endpoints.on(loop, endpoint -> {
                 if (endpoint instanceof ClientSession session) {
-                    session.suspend();
+                    session.lifecycle().suspend();
                 }
             }));
         }
@@ -147,14 +147,14 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         boolean wasHere = before.node().equals(cluster.self());
         boolean isAssignedHere = after.node().equals(cluster.self());
         if (wasHere && endpoints.get(before.session()) instanceof ClientSession session) {
-            session.suspend();
+            session.lifecycle().suspend();
             // No stream error is sent, because it would make the client forget its resumption ID.
-            session.dropConnection();
+            session.lifecycle().dropConnection();
             // Close the local session object, unless the failover has assigned the session back to this node. That
             // happens if this node has already recovered from fencing. The client then resumes from this object instead
             // of from a replica.
             if (!isAssignedHere || !(session.isResumable() || session.isRestoring())) {
-                session.onLoop(session::closeAfterMigration);
+                session.onLoop(session.lifecycle()::closeAfterMigration);
             }
         }
         if (!isAssignedHere) {

@@ -62,7 +62,7 @@ final class HandoverStates {
         // The new node reports this count at once. If both nodes then fail with their site, the client
         // resumes from this node's replica, whose count must not be lower.
         replica.handled(ResumableStream.of(session).inbound().safe());
-        session.closeAfterMigration();
+        session.lifecycle().closeAfterMigration();
         provide(moveId, replica, committed);
     }
 

@@ -57,7 +57,12 @@ final class ReplicaWriter implements StreamManagementReplication {
     private Mode mode;
     private @Nullable DuplicateFilter duplicateFilter;
     private @Nullable List<StanzaAwaitingReplica> buffered;
-    private @Nullable UnreplicatedStanzas withheld;
+
+    /**
+     * The outbound stanzas of the current stream that the standby has not acknowledged. A resuming client reports only how many
+     * stanzas it has received, so the replica must contain every one of them. Each stream has its own queue.
+     */
+    private @Nullable Deque<Stanza> withheld;
 
     // The Raft log position of the last stanza that was derived from the log and delivered to this session.
     private long lastLogIndex;
@@ -276,18 +281,18 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public void sendWhenReplicated(Stanza stanza) {
-        UnreplicatedStanzas queue = withheld == null ? new UnreplicatedStanzas(this::sendUnlessSuperseded) : withheld;
+        Deque<Stanza> queue = withheld == null ? new ArrayDeque<>(1) : withheld;
         withheld = queue;
         queue.add(stanza);
-        replicator.whenReplicated(session, queue);
+        replicator.whenReplicated(session, () -> sendUnlessSuperseded(queue.poll()));
     }
 
     /**
      * A node that has been declared lost has no standby, and so releases all withheld stanzas. The replica from which the
      * session continues lacks them, and the client would receive them twice.
      */
-    private void sendUnlessSuperseded(Stanza stanza) {
-        if (!session.willResend()) {
+    private void sendUnlessSuperseded(@Nullable Stanza stanza) {
+        if (stanza != null && !session.willResend()) {
             stream.sendNow(stanza);
         }
     }
@@ -300,7 +305,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     @Override
     public void releaseWithheld(int remaining) {
         while (withheld != null && withheld.size() > remaining) {
-            withheld.run();
+            sendUnlessSuperseded(withheld.poll());
         }
     }
 

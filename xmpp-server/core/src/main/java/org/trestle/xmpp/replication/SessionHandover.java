@@ -175,7 +175,7 @@ public final class SessionHandover {
                     && here.node().equals(cluster.self())
                     && session.isDetached()
                     && (overdue || ResumableStream.of(session).inbound().isSettled())) {
-                session.markOffered();
+                session.lifecycle().markOffered();
                 request(here);
             } else {
                 inFlight.remove(session.id());

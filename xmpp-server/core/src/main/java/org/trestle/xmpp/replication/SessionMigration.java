@@ -209,7 +209,7 @@ final class SessionMigration implements RemoteResumption {
     private ResumeResult restored(ClientSession session, Runnable restore) {
         restore.run();
         if (session.isSuperseded()) {
-            session.dropConnection();
+            session.lifecycle().dropConnection();
             // This node was fenced while the session was moving here. Keep the session, and let the client retry.
             return new ResumeResult.NotNow();
         }

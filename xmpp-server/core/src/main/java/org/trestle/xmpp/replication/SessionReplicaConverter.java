@@ -117,7 +117,7 @@ final class SessionReplicaConverter {
             stream.releaseQueue(); // The session has ended while its state was in transit.
         }
         if (isSuspended(session)) {
-            session.suspend();
+            session.lifecycle().suspend();
         }
         session.lifecycle().establish();
         session.login().renew();

@@ -5,10 +5,16 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
@@ -22,7 +28,6 @@ import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentRouter;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
-import org.trestle.xmpp.route.delivery.RemoteBackpressure;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.route.presence.PresenceBroadcaster;
@@ -32,6 +37,9 @@ import org.trestle.xmpp.route.presence.PresenceBroadcaster;
  * frame.
  */
 final class FrameDispatcher {
+    /** A slow recipient on another node, on whose behalf a local sender is paused. */
+    private record Holder(NodeId node, String name) {}
+
     private final RouterDependencies dependencies;
     private final RoutingFrameSender link;
     private final Consumer<Envelope> router;
@@ -39,7 +47,7 @@ final class FrameDispatcher {
     private final ComponentRouter components;
     private final PresenceTracker presenceTracker;
     private final PresenceBroadcaster broadcaster;
-    private final RemoteBackpressure backpressure;
+
     private final BiConsumer<NodeId, ByteBuf> replication;
     private final RouteMeters meters;
 
@@ -51,7 +59,6 @@ final class FrameDispatcher {
             ComponentRouter components,
             PresenceTracker presenceTracker,
             PresenceBroadcaster broadcaster,
-            RemoteBackpressure backpressure,
             BiConsumer<NodeId, ByteBuf> replication,
             RouteMeters meters) {
         this.dependencies = dependencies;
@@ -61,7 +68,7 @@ final class FrameDispatcher {
         this.components = components;
         this.presenceTracker = presenceTracker;
         this.broadcaster = broadcaster;
-        this.backpressure = backpressure;
+
         this.replication = replication;
         this.meters = meters;
     }
@@ -108,7 +115,7 @@ final class FrameDispatcher {
         } else if (frame instanceof Frame.Tracked tracked) {
             receiveStanza(node, tracked.routed(), components.receipt(node, tracked));
         } else if (frame instanceof Frame.FlowControl flow) {
-            backpressure.flow(node, flow);
+            flow(node, flow);
         } else if (frame instanceof Frame.PresenceSeen seen) {
             presenceTracker.seen(seen);
         } else if (frame instanceof Frame.Broadcast broadcast) {
@@ -146,5 +153,39 @@ final class FrameDispatcher {
             throw new IllegalArgumentException("a stanza on the bus must have a sender");
         }
         return dependencies.domains().test(from.domain()) ? from : Jid.of(from.domain());
+    }
+
+    /**
+     * Pauses or resumes a local sender. All local connections of a component are paused together, because the recipient
+     * does not know which of them sent the stanza.
+     */
+    private void flow(NodeId node, Frame.FlowControl flow) {
+        Holder holder = new Holder(node, flow.holder());
+        ClusterSessionDirectory directory = dependencies.cluster().directory();
+        Endpoints endpoints = dependencies.endpoints();
+        if (flow.source() instanceof FullJid full) {
+            Binding binding = directory.binding(full.bareJid().toString(), full.resource());
+            if (binding != null) {
+                apply(endpoints.get(binding.session()), flow.on(), holder);
+            }
+            return;
+        }
+        for (ComponentConnectionEntry attachment :
+                directory.attachments(flow.source().domain())) {
+            if (attachment.node().equals(dependencies.cluster().self())) {
+                apply(endpoints.get(attachment.connection()), flow.on(), holder);
+            }
+        }
+    }
+
+    private static void apply(@Nullable Endpoint endpoint, boolean on, Holder holder) {
+        if (endpoint == null) {
+            return;
+        }
+        if (on) {
+            endpoint.resumeReading(holder);
+        } else {
+            endpoint.pauseReading(holder);
+        }
     }
 }

@@ -5,7 +5,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
@@ -23,7 +23,7 @@ public interface LocalStanzaHandler {
     void server(Iq iq, @Nullable StanzaSource requester);
 
     /** Handles a message addressed to a local domain. Returns false if no feature handles it. */
-    boolean serverMessage(Message message, Endpoint sender);
+    boolean serverMessage(Message message, ConnectedPeer sender);
 
     /** Handles an IQ addressed to a bare JID, on behalf of that account (RFC 6121 8.5.2.1.3). */
     void account(Iq iq, BareJid account, @Nullable StanzaSource requester);

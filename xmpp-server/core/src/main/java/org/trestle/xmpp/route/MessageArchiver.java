@@ -5,7 +5,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.StanzaErrorException;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 
 /** The routing stage that archives messages (XEP-0313). It runs on the sender's event loop, after the filters. */
@@ -30,7 +30,7 @@ public interface MessageArchiver {
      * Submits the message to the sender's and the recipient's archives, where enabled. The XEP-0198 acknowledgement to
      * the sender is deferred until the message is committed.
      */
-    Takeover archive(Message message, Endpoint sender, DomainKind recipient);
+    Takeover archive(Message message, ConnectedPeer sender, DomainKind recipient);
 
     /**
      * Returns whether the recipient's account would archive the message, in which case {@link #archive} returns

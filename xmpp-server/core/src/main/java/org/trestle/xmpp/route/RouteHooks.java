@@ -15,7 +15,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.route.bus.Envelope;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * The hooks through which features take part in routing: filters, stanza IDs, archiving and carbon copies. Several
@@ -95,7 +95,7 @@ public final class RouteHooks {
     private @Nullable CarbonBuilder carbons;
     private @Nullable MessageArchiver archiver;
     private @Nullable ToIntFunction<String> lastRoomMessage;
-    private ObjLongConsumer<ClientSession> beforeLogDelivery = (session, index) -> {};
+    private ObjLongConsumer<UserSession> beforeLogDelivery = (session, index) -> {};
     private volatile @Nullable CommittedMessageRouter logRouter;
 
     /** Adds a filter, which is consulted if all earlier filters let a stanza pass. */
@@ -186,15 +186,15 @@ public final class RouteHooks {
     }
 
     /** Adds a hook that runs on a session's event loop before the session gets an archived message. */
-    public void beforeLogDelivery(ObjLongConsumer<ClientSession> hook) {
-        ObjLongConsumer<ClientSession> earlier = beforeLogDelivery;
+    public void beforeLogDelivery(ObjLongConsumer<UserSession> hook) {
+        ObjLongConsumer<UserSession> earlier = beforeLogDelivery;
         beforeLogDelivery = (session, index) -> {
             earlier.accept(session, index);
             hook.accept(session, index);
         };
     }
 
-    ObjLongConsumer<ClientSession> beforeLogDelivery() {
+    ObjLongConsumer<UserSession> beforeLogDelivery() {
         return beforeLogDelivery;
     }
 

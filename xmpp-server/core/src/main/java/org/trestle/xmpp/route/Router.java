@@ -16,6 +16,7 @@ import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.JingleMessageDetector;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
@@ -45,7 +46,6 @@ import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.FailoverRouter;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RefusedStanzas;
-import org.trestle.xmpp.route.delivery.RemoteBackpressure;
 import org.trestle.xmpp.route.delivery.ReturnedStanzaHandler;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
@@ -56,6 +56,7 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceBroadcasts;
 import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
  * Routes stanzas (RFC 6120 10, RFC 6121 8) by their address and this node's view of the directory. It runs on any event
@@ -74,7 +75,7 @@ public final class Router implements StanzaRouter {
     private final PresenceTracker presenceTracker;
     private final PresenceBroadcaster broadcaster;
     private final StanzaDispatcher delivery;
-    private final BareJidRouting bareJidRouting;
+
     private final ComponentRouter components;
     private final RouteHooks hooks;
     private final RefusedStanzas refusedStanzas = new RefusedStanzas();
@@ -148,7 +149,6 @@ public final class Router implements StanzaRouter {
         delivery = new StanzaDispatcher(
                 dependencies, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
         carbons = new CarbonRouting(directory, hooks, delivery);
-        bareJidRouting = new BareJidRouting(directory, delivery, carbons, hooks, services, bounces, meters);
         presenceTracker.setUnavailableSender(this::sendUnavailable);
         UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
         components = new ComponentRouter(dependencies, link, delivery, bounces, meters);
@@ -237,7 +237,6 @@ public final class Router implements StanzaRouter {
                         components,
                         presenceTracker,
                         broadcaster,
-                        new RemoteBackpressure(dependencies),
                         replication,
                         meters)
                 .start(bus);
@@ -457,7 +456,7 @@ public final class Router implements StanzaRouter {
             if (delivery.isLocal(binding.node())) {
                 routeToUnboundResource(to, envelope, binding.session());
             } else {
-                bareJidRouting.unreachable(to.bareJid(), envelope);
+                unreachable(to.bareJid(), envelope);
             }
         } else if (envelope.stanza() instanceof Message message) {
             String receiver = binding.session();
@@ -473,7 +472,7 @@ public final class Router implements StanzaRouter {
     private void routeToUnboundResource(FullJid to, Envelope envelope, @Nullable String excludedEndpoint) {
         Stanza stanza = envelope.stanza();
         if (stanza instanceof Message message && message.type() == Message.Type.CHAT) {
-            bareJidRouting.message(to.bareJid(), message, envelope, excludedEndpoint);
+            routeMessageToAccount(to.bareJid(), message, envelope, excludedEndpoint);
         } else if (stanza instanceof Presence) {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {
@@ -481,13 +480,17 @@ public final class Router implements StanzaRouter {
         }
     }
 
-    /** Routes a stanza addressed to a bare JID (RFC 6121 8.5.2). */
+    /**
+     * Routes a stanza addressed to a bare JID (RFC 6121 8.5.2). To prevent account enumeration, an offline
+     * account gets the same response as a nonexistent one (8.5.1), unless a feature such as offline storage accepts the
+     * stanza.
+     */
     private void routeToAccount(BareJid to, Envelope envelope, @Nullable String excludedEndpoint) {
         Stanza stanza = envelope.stanza();
         if (stanza instanceof Message message) {
-            bareJidRouting.message(to, message, envelope, excludedEndpoint);
+            routeMessageToAccount(to, message, envelope, excludedEndpoint);
         } else if (stanza instanceof Presence presence) {
-            bareJidRouting.presence(to, presence, envelope);
+            routePresenceToAccount(to, presence, envelope);
         } else {
             meters.count(RouteOutcome.SERVED);
             services.account((Iq) stanza, to, envelope.source());
@@ -509,6 +512,141 @@ public final class Router implements StanzaRouter {
         } else {
             bounces.bounce(envelope, StanzaBouncer.SERVICE_UNAVAILABLE);
         }
+    }
+
+    /**
+     * Routes a message as in RFC 6121 8.5.2.1.1 and 8.5.2.2.1.
+     *
+     * @param excludedSession a session to skip because it was found to have ended
+     */
+    private void routeMessageToAccount(
+            BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
+        switch (message.type()) {
+            case NORMAL, CHAT -> {
+                if (JingleMessageDetector.isIn(message)) {
+                    ringAll(account, message, envelope, excludedSession);
+                } else {
+                    deliverToHighestPriority(account, message, envelope, excludedSession);
+                }
+            }
+            case HEADLINE -> {
+                if (!deliverToAll(account, envelope, 0)) {
+                    meters.dropped(StanzaDropReason.HEADLINE_TO_NOBODY);
+                }
+            }
+            case GROUPCHAT -> bounces.bounce(message, StanzaBouncer.SERVICE_UNAVAILABLE);
+            case ERROR -> meters.dropped(StanzaDropReason.ERROR_TO_NOBODY);
+        }
+    }
+
+    /** Delivers a call signal (XEP-0353) to every available resource, because clients do not ring for a carbon copy. */
+    private void ringAll(BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
+        List<Binding> devices = directory.bindings(account.toString()).stream()
+                .filter(each -> SessionAvailabilityCodec.isAvailable(each)
+                        && !each.session().equals(excludedSession))
+                .toList();
+        RecipientSelectionMode mode = devices.size() == 1 ? RecipientSelectionMode.ONLY : RecipientSelectionMode.EACH;
+        boolean sent = false;
+        for (Binding device : devices) {
+            sent |= delivery.deliverTo(device, mode, envelope);
+        }
+        if (sent) {
+            carbons.received(account, message, envelope, SessionAvailabilityCodec::isAvailable);
+        } else if (devices.isEmpty()) {
+            storeOrBounce(account, message, envelope);
+        } else {
+            unreachable(account, envelope);
+        }
+    }
+
+    /** Handles a stanza whose session cannot be reached. A message that may have arrived before is stored, not refused. */
+    private void unreachable(BareJid account, Envelope envelope) {
+        if (envelope.isRedelivery()
+                && envelope.stanza() instanceof Message message
+                && message.type() == Message.Type.CHAT) {
+            storeOrBounce(account, message, envelope);
+        } else {
+            bounces.bounce(envelope, StanzaBouncer.NODE_UNREACHABLE);
+        }
+    }
+
+    /** Delivers the message to each resource with the highest non-negative priority. */
+    private void deliverToHighestPriority(
+            BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
+        List<Binding> bindings = directory.bindings(account.toString());
+        int highest = -1;
+        int recipients = 0;
+        for (int i = 0; i < bindings.size(); i++) {
+            Binding binding = bindings.get(i);
+            int priority = SessionAvailabilityCodec.priority(binding);
+            if (priority < Math.max(0, highest) || binding.session().equals(excludedSession)) {
+                continue;
+            }
+            recipients = priority == highest ? recipients + 1 : 1;
+            highest = priority;
+        }
+        if (recipients == 0) {
+            storeOrBounce(account, message, envelope);
+            return;
+        }
+        boolean sent = false;
+        for (int i = 0; i < bindings.size(); i++) {
+            Binding binding = bindings.get(i);
+            if (SessionAvailabilityCodec.priority(binding) == highest
+                    && !binding.session().equals(excludedSession)
+                    && delivery.deliverTo(
+                            binding,
+                            recipients == 1 ? RecipientSelectionMode.ONLY : RecipientSelectionMode.EACH,
+                            envelope)) {
+                sent = true;
+            }
+        }
+        if (!sent) {
+            unreachable(account, envelope);
+            return;
+        }
+        int deliveredPriority = highest;
+        carbons.received(
+                account, message, envelope, binding -> SessionAvailabilityCodec.priority(binding) == deliveredPriority);
+    }
+
+    /**
+     * Stores or bounces a message that no resource can receive (RFC 6121 8.5.2.2.1). Resources with negative priority
+     * may still get a carbon copy of a stored message.
+     */
+    private void storeOrBounce(BareJid account, Message unmarked, Envelope envelope) {
+        Message message = hooks.stampedForStorage(unmarked, account, envelope);
+        if (services.undeliverable(message, account, envelope.source(), envelope)) {
+            meters.count(RouteOutcome.SERVED);
+            carbons.received(account, hooks.hasArchive(account) ? unmarked : message, envelope, binding -> false);
+        } else {
+            bounces.bounce(envelope.with(message), StanzaBouncer.SERVICE_UNAVAILABLE);
+        }
+    }
+
+    /** Routes presence as in RFC 6121 8.5.2.1.2 and 8.5.2.2.2. */
+    private void routePresenceToAccount(BareJid account, Presence presence, Envelope envelope) {
+        boolean isRequest = presence.type() == Presence.Type.PROBE || StanzaBouncer.isSubscription(presence.type());
+        if (isRequest && envelope.source() != null && services.presence(presence, account, envelope.source())) {
+            meters.count(RouteOutcome.SERVED);
+        } else if (presence.type() == Presence.Type.ERROR
+                || !deliverToAll(account, envelope, SessionAvailabilityCodec.MIN_PRIORITY)) {
+            meters.dropped(
+                    presence.type() == Presence.Type.ERROR
+                            ? StanzaDropReason.ERROR_TO_NOBODY
+                            : StanzaDropReason.PRESENCE_TO_NOBODY);
+        }
+    }
+
+    /** Delivers to each available resource with at least this priority. Returns false if there is none. */
+    private boolean deliverToAll(BareJid account, Envelope envelope, int lowest) {
+        boolean sent = false;
+        for (Binding binding : directory.bindings(account.toString())) {
+            if (SessionAvailabilityCodec.isAvailable(binding) && SessionAvailabilityCodec.priority(binding) >= lowest) {
+                sent |= delivery.deliverTo(binding, RecipientSelectionMode.EACH, envelope);
+            }
+        }
+        return sent;
     }
 
     /**

@@ -2,31 +2,27 @@ package org.trestle.xmpp.session;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.budget.Priority;
-import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.CsiQueue;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
+import org.trestle.xmpp.endpoint.Outbox.Delivery;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.session.SessionLifecycle.Connection;
-import org.trestle.xmpp.session.SessionLifecycle.Ownership;
 import org.trestle.xmpp.session.SessionLifecycle.Phase;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.StreamError;
@@ -34,10 +30,10 @@ import org.trestle.xmpp.stream.XmppStream;
 
 /**
  * The session of one bound resource (RFC 6120 7, RFC 6121 4). It stamps the client's stanzas with its full JID and
- * handles those without a {@code to} address (RFC 6120 10.3). {@link SessionPresence} manages its presence, and
+ * handles those without a {@code to} address (RFC 6120 10.3). {@link SessionLifecycle} decides what becomes of it, {@link SessionPresence} manages its presence, and
  * {@link StreamManagementOperations} lets the client resume it after losing the connection.
  */
-public final class ClientSession extends Endpoint {
+public final class ClientSession extends Endpoint implements UserSession {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final FullJid jid;
@@ -49,22 +45,17 @@ public final class ClientSession extends Endpoint {
     private final SessionAttributes attributes = new SessionAttributes();
     private final StreamManagementOperations manager;
     private final SenderStanzaSequencer order;
-    private final SenderStanzaSequencer.Sender inbound =
-            new EndpointStanzaSequencerAdapter(this, this::dispatch, this::pending);
     private final @Nullable PendingServiceRequests serviceRequests;
     private @Nullable RebindOrderGuard rebindGuard;
     private @Nullable PacedOutput pacedOutput;
     private int pings;
-
-    /** Whether another node was ever asked to adopt this session. */
-    private boolean offered;
 
     ClientSession(String id, FullJid jid, XmppStream stream, Phase phase, Sessions sessions) {
         super(id, sessions.priorityOf(jid), stream, sessions.context());
         this.jid = jid;
         this.query = stream.query();
         this.sessions = sessions;
-        this.lifecycle = new SessionLifecycle(phase);
+        this.lifecycle = new SessionLifecycle(this, sessions, phase);
         this.login = new SessionLogin(this, sessions.enforcer());
         this.serviceRequests = priority() == Priority.RESERVED
                 ? new PendingServiceRequests(context().nanos())
@@ -88,7 +79,7 @@ public final class ClientSession extends Endpoint {
         return jid;
     }
 
-    /** Returns the URL parameters and the verified token of the login; they move with the session. Thread-safe. */
+    @Override
     public ConferenceUrlParameters query() {
         return query;
     }
@@ -101,9 +92,14 @@ public final class ClientSession extends Endpoint {
         query = replacement;
     }
 
-    /** Returns the login that this session was derived from. Runs on the session's event loop. */
+    @Override
     public LoginCredential credential() {
         return login.credential();
+    }
+
+    @Override
+    public boolean isPasswordLogin() {
+        return stream().isPasswordLogin();
     }
 
     public SessionLogin login() {
@@ -114,12 +110,12 @@ public final class ClientSession extends Endpoint {
         return lifecycle;
     }
 
-    /** Returns the session's presence state, which is confined to its event loop. */
+    @Override
     public SessionPresence presenceState() {
         return presenceState;
     }
 
-    /** Returns the output for stanzas that the server derives from its state. Runs on the session's event loop. */
+    @Override
     public PacedOutput pacedOutput() {
         if (pacedOutput == null) {
             pacedOutput = new PacedOutput(this);
@@ -131,37 +127,18 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public void stanza(Stanza stanza) {
-        if (manager.isEnabled() && (!isOpen() || mayHaveFailedOver())) {
+        if (manager.isEnabled() && (!isOpen() || lifecycle.mayHaveFailedOver())) {
             return; // Ignore the stanza. It is not counted as handled, so the client will resend it.
         }
-        if (!isClosed() && handle(stanza) == StanzaPath.ROOM_MESSAGE) {
+        if (!isClosed() && receive(stanza) == StanzaPath.ROOM_MESSAGE) {
             manager.inbound().incrementForRoomMessage();
         } else {
             manager.inbound().increment();
         }
     }
 
-    /**
-     * Returns whether the session may be continuing on another node. If so, the caller must ignore the incoming stanza,
-     * because the client will resend it there. If this node's lease has expired, this method also closes the
-     * connection.
-     */
-    private boolean mayHaveFailedOver() {
-        if (lifecycle.connection() == Connection.ATTACHED
-                && isResumable()
-                && context().replication().mayHaveFailedOver()) {
-            lifecycle.beginDisconnect();
-            // The close is deferred, because the stream is still dispatching stanzas that it has already read.
-            loop().execute(() -> {
-                dropConnection();
-                lifecycle.endDisconnect();
-            });
-        }
-        return lifecycle.connection() != Connection.ATTACHED;
-    }
-
     /** Returns the path of the stanza, or null if it was refused or has to wait for an earlier one. */
-    private @Nullable StanzaPath handle(Stanza stanza) {
+    private @Nullable StanzaPath receive(Stanza stanza) {
         Jid from = stanza.from();
         if (from != null && !from.equals(jid) && !from.equals(jid.bareJid())) {
             context().meters().invalidFrom();
@@ -174,10 +151,11 @@ public final class ClientSession extends Endpoint {
         if (serviceRequests != null) {
             serviceRequests.sentByService(addressed, context().nanos());
         }
-        return order.receive(addressed, inbound);
+        return order.receive(addressed, this);
     }
 
-    private void dispatch(Stanza stanza) {
+    @Override
+    public void handle(Stanza stanza) {
         if ((order.deferredPosition() != null && willResend()) || wasRefused()) {
             return;
         }
@@ -210,17 +188,12 @@ public final class ClientSession extends Endpoint {
         return isClosed() || sessionContext().nonzas().handle(this, element);
     }
 
-    /**
-     * Returns the sequence number of the stanza being handled. Recipients use it to detect a duplicate if the client
-     * resends the stanza after a failover. It is 0 if failover is not possible. Runs on the session's event loop.
-     */
+    /** Recipients use the number to detect a duplicate after a failover. It is 0 if failover is not possible. */
     @Override
-    public int sequenceNumber() {
-        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
-        if (deferred != null) {
-            return deferred.sequenceNumber();
-        }
-        return context().replication().supportsFailover() ? manager.inbound().sequenceNumber() : 0;
+    protected StreamPosition receivedPosition() {
+        int number =
+                context().replication().supportsFailover() ? manager.inbound().sequenceNumber() : 0;
+        return new StreamPosition(id(), number, false);
     }
 
     /** Routes a stanza with this resource as its sender. */
@@ -229,6 +202,11 @@ public final class ClientSession extends Endpoint {
     }
 
     // The following methods are called by the router and by features.
+
+    @Override
+    public void deliverWithoutRerouting(Stanza stanza) {
+        outbox().deliver(stanza, null, true, null, StanzaOrigin.none());
+    }
 
     /**
      * Answers a presence probe if its sender is authorized to see this session's presence, and ignores it otherwise
@@ -243,23 +221,31 @@ public final class ClientSession extends Endpoint {
         return Delivery.ACCEPTED;
     }
 
-    /**
-     * Returns the last broadcast presence, or null if the session is not available. Runs on the session's event loop.
-     */
+    @Override
     public @Nullable Presence presence() {
         return presenceState.last();
     }
 
-    /** Returns the value of an attribute, or its default. Runs on the session's event loop. */
+    @Override
     public <T> T get(SessionAttribute<T> attribute) {
         return attributes.get(attribute);
     }
 
-    /** Sets an attribute and replicates it. Runs on the session's event loop. */
+    @Override
     public <T> void set(SessionAttribute<T> attribute, T value) {
         if (attributes.put(attribute, value)) {
             replicateState();
         }
+    }
+
+    @Override
+    public void setCsiQueue(@Nullable CsiQueue queue) {
+        outbox().setCsiQueue(queue);
+    }
+
+    @Override
+    public boolean hasCsiQueue() {
+        return outbox().hasCsiQueue();
     }
 
     /** Returns all attributes, for taking and restoring snapshots. Features use {@link #get} and {@link #set}. */
@@ -291,10 +277,8 @@ public final class ClientSession extends Endpoint {
     }
 
     @Override
-    public void deferAckUntil(CompletionStage<?> written) {
-        if (!order.track(written)) {
-            manager.inbound().deferAckUntil(written);
-        }
+    protected void deferReceivedAckUntil(CompletionStage<?> written) {
+        manager.inbound().deferAckUntil(written);
     }
 
     @Override
@@ -316,38 +300,9 @@ public final class ClientSession extends Endpoint {
         return presenceState.footprint() + manager.replication().footprint();
     }
 
-    /**
-     * Suspends the session because this node has lost its quorum or was declared lost. Nothing more is committed,
-     * acknowledged or replicated for it. The session still queues its outbound stanzas, so that it can be resumed from
-     * this object instead of from a replica if the node recovers. Thread-safe.
-     */
-    public void suspend() {
-        lifecycle.advance(Ownership.SUSPENDED);
-        onLoop(manager.replication()::suspend);
-    }
-
-    /**
-     * Returns whether this node has stopped serving the session, because the session was suspended or has moved. Such a
-     * session can continue only through a failover, as if this node had crashed. Thread-safe.
-     */
-    public boolean isSuperseded() {
-        if (lifecycle.ownership() == Ownership.LOCAL
-                && isResumable()
-                && context().replication().mayHaveFailedOver()) {
-            // The node's lease has expired, but the node is not marked as fenced yet.
-            lifecycle.advance(Ownership.SUSPENDED);
-        }
-        return lifecycle.ownership() != Ownership.LOCAL;
-    }
-
     @Override
-    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
-        if (isSuperseded()) {
-            return CompletableFuture.failedFuture(
-                    new ClusterUnavailableException("this node no longer serves the session; nothing was written"));
-        }
-        return tables.awaitOutcome(
-                isResumable() ? tables.commitInEpoch(sessions.node(), change) : tables.commit(change));
+    public boolean isSuperseded() {
+        return lifecycle.isSuperseded();
     }
 
     @Override
@@ -360,34 +315,6 @@ public final class ClientSession extends Endpoint {
         return manager.isResumable();
     }
 
-    /**
-     * Closes the local session object after the session has moved to another node. The directory entry is not removed
-     * and queued stanzas are not rerouted, because the new node has taken over both. Runs on the session's event loop.
-     */
-    public void closeAfterMigration() {
-        lifecycle.advance(Ownership.MOVED);
-        if (isDetached() || offered) {
-            stream().drop();
-        } else {
-            stream()
-                    .abandon(
-                            StreamError.of(StreamError.Condition.CONFLICT, "this session was resumed on another node"));
-        }
-        closed();
-    }
-
-    /** Closes the connection without a stream error, as if the network had failed. Thread-safe. */
-    public void dropConnection() {
-        onLoop(() -> {
-            if (isRestoring()) {
-                stream().drop();
-            } else if (!isClosed() && !isDetached()) {
-                manager.detach();
-                stream().drop();
-            }
-        });
-    }
-
     /** Returns false while this node is stopping or has no quorum. Thread-safe. */
     public boolean isNodeAcceptingSessions() {
         return sessions.accepting();
@@ -398,9 +325,19 @@ public final class ClientSession extends Endpoint {
         order.continueFromOtherNode();
     }
 
-    /** Returns whether the session has moved to this node and its state has not been restored yet. Thread-safe. */
+    @Override
     public boolean isRestoring() {
         return lifecycle.phase() == Phase.RESTORING;
+    }
+
+    @Override
+    public boolean hasRecentlyMigrated() {
+        return manager.inbound().hasRecentlyMigrated();
+    }
+
+    @Override
+    public boolean wasCommitted(int sequenceNumber) {
+        return manager.inbound().wasCommitted(sequenceNumber);
     }
 
     // The following methods support resumption on a new stream (XEP-0198).
@@ -462,69 +399,14 @@ public final class ClientSession extends Endpoint {
         return manager.isEnabled() ? manager.hasAcknowledged(count) : hasReceivedSince(moment);
     }
 
-    /** Closes the connection of a resumable session without ending the stream, so that the client resumes. Thread-safe. */
-    public void detach() {
-        onLoop(() -> {
-            if (!isClosed()) {
-                setCsiQueue(null);
-                dropConnection();
-            }
-        });
-    }
-
-    /**
-     * Records that another node has been asked to adopt this disconnected session. The client may still resume on this
-     * node before the adoption takes effect. In that case the adoption closes the client's connection without a
-     * {@code conflict} error, so that the client can resume again.
-     */
-    public void markOffered() {
-        offered = true;
-    }
-
-    /**
-     * Ends the session and redirects its client to another host, as soon as the client has acknowledged all stanzas
-     * sent to it. This is used for sessions that no other node can continue, and is called repeatedly until the session
-     * has ended.
-     *
-     * @param overdue whether to stop waiting; unacknowledged stanzas are then rerouted by
-     *     {@link StreamManagementOperations#releaseQueue}
-     */
-    public void redirectWhenDrained(Supplier<StreamError> redirect, boolean overdue) {
-        onLoop(() -> {
-            if (!isOpen() || (isResumable() && sessions.redirectHost() == null)) {
-                return;
-            }
-            if (isDetached()) {
-                end(null);
-                return;
-            }
-            setCsiQueue(null);
-            if (overdue || (isKeepingUp() && manager.hasAcknowledged(manager.sent()))) {
-                closeGracefully(redirect.get());
-                sessions.unbind(jid, id());
-            } else {
-                manager.requestAckOnce();
-            }
-        });
-    }
-
     @Override
     public void broken() {
-        if (manager.isResumable() && !isClosed()) {
-            manager.detach();
-        } else {
-            closed();
-        }
+        lifecycle.onConnectionBroken();
     }
 
     @Override
     protected void abortConnection(StreamError error) {
-        if (manager.isResumable()) {
-            manager.detach();
-            stream().abandon(error);
-        } else {
-            end(error);
-        }
+        lifecycle.abortConnection(error);
     }
 
     @Override
@@ -572,18 +454,7 @@ public final class ClientSession extends Endpoint {
 
     @Override
     protected void onClosed() {
-        if (isRestoring()) {
-            runLater(lifecycle::establish); // Run the tasks that are waiting for the session to be restored.
-        }
-        if (lifecycle.ownership() == Ownership.MOVED) {
-            sessions.unregister(this);
-        } else {
-            manager.recordFinalCount();
-            // Removing the session sends its unavailable presence, so wait until the client's last stanzas have been
-            // routed.
-            order.whenIdle(() -> sessions.removeEnded(this));
-        }
-        manager.releaseQueue();
+        lifecycle.onClosed();
     }
 
     @Override

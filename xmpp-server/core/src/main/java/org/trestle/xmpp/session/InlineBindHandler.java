@@ -15,5 +15,5 @@ public interface InlineBindHandler {
      * @param request the {@code <bind/>} element, which may or may not ask for this feature
      * @return the elements to add to {@code <bound/>}
      */
-    CompletionStage<List<Element>> apply(ClientSession session, Element request);
+    CompletionStage<List<Element>> apply(UserSession session, Element request);
 }

@@ -9,5 +9,5 @@ public interface NonzaHandler {
     /**
      * Handles an element on the session's event loop. Returns false if the element is unknown, which ends the stream.
      */
-    boolean handle(ClientSession session, Element element);
+    boolean handle(UserSession session, Element element);
 }

@@ -5,7 +5,6 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /**
  * Sends a session the stanzas that the server derives from its state, such as the presence of its contacts, no faster than
@@ -63,7 +62,7 @@ public final class PacedOutput {
         boolean wasRunning = running;
         running = true;
         try {
-            session.deliver(stanza, null, true, null, StanzaOrigin.none());
+            session.deliverWithoutRerouting(stanza);
         } finally {
             running = wasRunning;
         }

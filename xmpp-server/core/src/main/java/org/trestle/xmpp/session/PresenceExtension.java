@@ -12,7 +12,7 @@ public interface PresenceExtension {
      * Returns the presence to send in place of a client's available presence, whether broadcast or directed. The
      * default returns it unchanged. Runs on the session's event loop.
      */
-    default Presence outgoing(ClientSession session, Presence presence) {
+    default Presence outgoing(UserSession session, Presence presence) {
         return presence;
     }
 

@@ -16,7 +16,7 @@ public interface PresenceRules {
      * @param initial whether the session was not available before
      * @param toAccounts whether to include the contacts that are local accounts; see {@link PresenceBroadcasts#isEnabled}
      */
-    void broadcast(ClientSession session, Presence presence, boolean initial, boolean toAccounts);
+    void broadcast(UserSession session, Presence presence, boolean initial, boolean toAccounts);
 
     /** Returns the local accounts that are subscribed to the presence of the account. Thread-safe. */
     List<BareJid> localSubscribers(BareJid account);
@@ -29,13 +29,13 @@ public interface PresenceRules {
      *
      * @param sent the stanza, with bare JIDs as both addresses
      */
-    void subscription(ClientSession session, Presence sent);
+    void subscription(UserSession session, Presence sent);
 
     /**
      * Called on the session's event loop after it has migrated here. Its client may have missed changes that were
      * committed during the migration.
      */
-    default void migrated(ClientSession session) {}
+    default void migrated(UserSession session) {}
 
     /** Returns whether a bare or full JID is subscribed to the presence of the account. Thread-safe. */
     boolean isSubscriber(BareJid account, Jid watcher);

@@ -1,13 +1,29 @@
 package org.trestle.xmpp.session;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.stream.StreamError;
 
 /**
- * The state of a client session in three independent dimensions: whether it is established, whether this node still serves
- * it, and whether its client is connected. Queries are thread-safe. Transitions run on the session's event loop, unless they
- * are marked as thread-safe.
+ * The state machine of a client session. Everything that can happen to a session is one method of this class. The method
+ * changes the state through {@link State#next}, and then performs the actions of that transition.
+ *
+ * <pre>
+ * phase       BINDING or RESTORING ──ESTABLISH──▶ ESTABLISHED
+ *
+ * ownership   LOCAL ──SUSPEND──▶ SUSPENDED ──MOVE──▶ MOVED
+ *
+ * connection  ATTACHED ──BEGIN_DISCONNECT──▶ DISCONNECTING ──DETACH──▶ DETACHED ──ATTACH──▶ ATTACHED
+ * </pre>
+ *
+ * <p>The three dimensions are independent, and {@code MOVE} and {@code DETACH} may skip the middle state. A session can be closed
+ * in any state, like every {@link Endpoint}; {@link #onClosed} is then its last transition. Queries are thread-safe. The
+ * other methods run on the session's event loop, unless they are marked as thread-safe.
  */
 public final class SessionLifecycle {
     /**
@@ -54,30 +70,74 @@ public final class SessionLifecycle {
         DETACHED
     }
 
-    private volatile Phase phase;
-    private volatile Ownership ownership = Ownership.LOCAL;
-    private volatile Connection connection = Connection.ATTACHED;
-    private @Nullable List<Runnable> afterRestore;
+    enum Event {
+        ESTABLISH,
+        SUSPEND,
+        MOVE,
+        BEGIN_DISCONNECT,
+        END_DISCONNECT,
+        DETACH,
+        ATTACH
+    }
 
-    SessionLifecycle(Phase initial) {
-        phase = initial;
+    record State(Phase phase, Ownership ownership, Connection connection) {
+        /** Returns the state after an event. An event that does not apply leaves the state unchanged. */
+        State next(Event event) {
+            return switch (event) {
+                case ESTABLISH -> new State(Phase.ESTABLISHED, ownership, connection);
+                case SUSPEND -> ownership == Ownership.LOCAL ? new State(phase, Ownership.SUSPENDED, connection) : this;
+                case MOVE -> new State(phase, Ownership.MOVED, connection);
+                case BEGIN_DISCONNECT -> connection == Connection.ATTACHED ? with(Connection.DISCONNECTING) : this;
+                case END_DISCONNECT -> connection == Connection.DISCONNECTING ? with(Connection.ATTACHED) : this;
+                case DETACH -> with(Connection.DETACHED);
+                case ATTACH -> with(Connection.ATTACHED);
+            };
+        }
+
+        private State with(Connection other) {
+            return new State(phase, ownership, other);
+        }
+    }
+
+    private final ClientSession session;
+    private final Sessions sessions;
+    private volatile State state;
+    private @Nullable List<Runnable> afterRestore;
+    private Timers.@Nullable Timer expiryTimer;
+    private int detachCount;
+
+    /** Whether another node was ever asked to adopt this session. */
+    private boolean offered;
+
+    SessionLifecycle(ClientSession session, Sessions sessions, Phase initial) {
+        this.session = session;
+        this.sessions = sessions;
+        this.state = new State(initial, Ownership.LOCAL, Connection.ATTACHED);
+    }
+
+    private void step(Event event) {
+        synchronized (this) {
+            state = state.next(event);
+        }
     }
 
     public Phase phase() {
-        return phase;
+        return state.phase();
     }
 
     public Ownership ownership() {
-        return ownership;
+        return state.ownership();
     }
 
     public Connection connection() {
-        return connection;
+        return state.connection();
     }
+
+    // The following methods establish the session.
 
     /** Marks the session as established, and runs the tasks that were waiting for its state to be restored. */
     public void establish() {
-        phase = Phase.ESTABLISHED;
+        step(Event.ESTABLISH);
         List<Runnable> tasks = afterRestore;
         afterRestore = null;
         if (tasks != null) {
@@ -90,7 +150,7 @@ public final class SessionLifecycle {
      * finished.
      */
     public void whenRestored(Runnable task) {
-        if (phase != Phase.RESTORING) {
+        if (phase() != Phase.RESTORING) {
             task.run();
             return;
         }
@@ -100,36 +160,197 @@ public final class SessionLifecycle {
         afterRestore.add(task);
     }
 
-    /** Advances the ownership. A transition to an earlier state is ignored. Thread-safe. */
-    void advance(Ownership next) {
-        synchronized (this) {
-            if (next.compareTo(ownership) > 0) {
-                ownership = next;
+    // The following methods handle the loss and the replacement of the connection.
+
+    /** Called when the connection was lost before either side closed the stream. */
+    void onConnectionBroken() {
+        if (session.isResumable() && !session.isClosed()) {
+            detach();
+        } else {
+            session.closed();
+        }
+    }
+
+    /** Closes the connection with an error. The session ends too, unless it is resumable. */
+    void abortConnection(StreamError error) {
+        if (session.isResumable()) {
+            detach();
+            session.stream().abandon(error);
+        } else {
+            session.end(error);
+        }
+    }
+
+    /** Closes the connection without a stream error, as if the network had failed. Thread-safe. */
+    public void dropConnection() {
+        session.onLoop(() -> {
+            if (session.isRestoring()) {
+                session.stream().drop();
+            } else if (!session.isClosed() && !session.isDetached()) {
+                detach();
+                session.stream().drop();
             }
-        }
+        });
     }
 
-    public void attach() {
-        connection = Connection.ATTACHED;
-    }
-
+    /** Detaches the session from its lost connection and starts the resumption timeout. */
     public void detach() {
-        connection = Connection.DETACHED;
+        step(Event.DETACH);
+        int detachNumber = ++detachCount;
+        Duration timeout = session.management().onDetached();
+        if (!session.isClosed()) {
+            expiryTimer = sessions.context().timers().after(timeout, () -> session.onLoop(() -> expire(detachNumber)));
+        }
+        sessions.context().meters().detached();
+        session.onDisconnected();
     }
 
-    void beginDisconnect() {
-        if (connection == Connection.ATTACHED) {
-            connection = Connection.DISCONNECTING;
+    private void expire(int detachNumber) {
+        if (session.isDetached() && detachNumber == detachCount) {
+            sessions.context().meters().resumptionExpired();
+            session.end(null);
         }
+    }
+
+    /** Called when the client resumes the session on this node. */
+    public void attach() {
+        step(Event.ATTACH);
+        cancelExpiry();
+    }
+
+    private void cancelExpiry() {
+        Timers.Timer timer = expiryTimer;
+        expiryTimer = null;
+        if (timer != null) {
+            timer.cancel();
+        }
+    }
+
+    // The following methods handle the failure of this node.
+
+    /**
+     * Suspends the session because this node has lost its quorum or was declared lost. Nothing more is committed,
+     * acknowledged or replicated for it. The session still queues its outbound stanzas, so that it can be resumed from
+     * this object instead of from a replica if the node recovers. Thread-safe.
+     */
+    public void suspend() {
+        step(Event.SUSPEND);
+        session.onLoop(session.management().replication()::suspend);
     }
 
     /**
-     * Finishes an attempt to drop the connection. If the attempt has not detached the session, the state is still
-     * {@link Connection#DISCONNECTING}, and is reset to {@link Connection#ATTACHED}.
+     * Returns whether this node has stopped serving the session, because the session was suspended or has moved. Such a
+     * session can continue only through a failover, as if this node had crashed. Thread-safe.
      */
-    void endDisconnect() {
-        if (connection == Connection.DISCONNECTING) {
-            connection = Connection.ATTACHED;
+    boolean isSuperseded() {
+        if (ownership() == Ownership.LOCAL && hasLeaseExpired()) {
+            step(Event.SUSPEND); // The node is not marked as fenced yet.
         }
+        return ownership() != Ownership.LOCAL;
+    }
+
+    /**
+     * Returns whether the session may be continuing on another node. If so, the caller must ignore the incoming stanza,
+     * because the client will resend it there. If this node's lease has expired, this method also closes the
+     * connection.
+     */
+    boolean mayHaveFailedOver() {
+        if (connection() == Connection.ATTACHED && hasLeaseExpired()) {
+            step(Event.BEGIN_DISCONNECT);
+            // The close is deferred, because the stream is still dispatching stanzas that it has already read.
+            session.loop().execute(() -> {
+                dropConnection();
+                step(Event.END_DISCONNECT);
+            });
+        }
+        return connection() != Connection.ATTACHED;
+    }
+
+    private boolean hasLeaseExpired() {
+        return session.isResumable() && sessions.context().replication().mayHaveFailedOver();
+    }
+
+    // The following methods move the session to another node.
+
+    /** Closes the connection of a resumable session without ending the stream, so that the client resumes. Thread-safe. */
+    public void disconnectForDrain() {
+        session.onLoop(() -> {
+            if (!session.isClosed()) {
+                session.setCsiQueue(null);
+                dropConnection();
+            }
+        });
+    }
+
+    /**
+     * Records that another node has been asked to adopt this disconnected session. The client may still resume on this
+     * node before the adoption takes effect. In that case the adoption closes the client's connection without a
+     * {@code conflict} error, so that the client can resume again.
+     */
+    public void markOffered() {
+        offered = true;
+    }
+
+    /**
+     * Closes the local session object after the session has moved to another node. The directory entry is not removed
+     * and queued stanzas are not rerouted, because the new node has taken over both.
+     */
+    public void closeAfterMigration() {
+        step(Event.MOVE);
+        if (session.isDetached() || offered) {
+            session.stream().drop();
+        } else {
+            session.stream()
+                    .abandon(
+                            StreamError.of(StreamError.Condition.CONFLICT, "this session was resumed on another node"));
+        }
+        session.closed();
+    }
+
+    // The following methods end the session.
+
+    /**
+     * Ends the session and redirects its client to another host, as soon as the client has acknowledged all stanzas
+     * sent to it. This is used for sessions that no other node can continue, and is called repeatedly until the session
+     * has ended. Thread-safe.
+     *
+     * @param overdue whether to stop waiting; unacknowledged stanzas are then rerouted by
+     *     {@link StreamManagementOperations#releaseQueue}
+     */
+    public void redirectWhenDrained(Supplier<StreamError> redirect, boolean overdue) {
+        session.onLoop(() -> {
+            if (!session.isOpen() || (session.isResumable() && sessions.redirectHost() == null)) {
+                return;
+            }
+            if (session.isDetached()) {
+                session.end(null);
+                return;
+            }
+            session.setCsiQueue(null);
+            StreamManagementOperations management = session.management();
+            if (overdue || (session.isKeepingUp() && management.hasAcknowledged(management.sent()))) {
+                session.closeGracefully(redirect.get());
+                sessions.unbind(session.address(), session.id());
+            } else {
+                management.requestAckOnce();
+            }
+        });
+    }
+
+    /** Called once, when the session has been closed for any reason. */
+    void onClosed() {
+        if (session.isRestoring()) {
+            session.runLater(this::establish); // Run the tasks that are waiting for the session to be restored.
+        }
+        if (ownership() == Ownership.MOVED) {
+            sessions.unregister(session);
+        } else {
+            session.management().recordFinalCount();
+            // Removing the session sends its unavailable presence, so wait until the client's last stanzas have been
+            // routed.
+            session.order().whenIdle(() -> sessions.removeEnded(session));
+        }
+        cancelExpiry();
+        session.management().releaseQueue();
     }
 }

@@ -12,29 +12,29 @@ public interface SessionPushWakeupHook {
     /** Wakes no client. */
     SessionPushWakeupHook NONE = new SessionPushWakeupHook() {
         @Override
-        public Duration sleepTimeout(ClientSession session) {
+        public Duration sleepTimeout(UserSession session) {
             return Duration.ZERO;
         }
 
         @Override
-        public void unread(ClientSession session, Stanza stanza) {}
+        public void unread(UserSession session, Stanza stanza) {}
 
         @Override
-        public void sentWhileInactive(ClientSession session, Stanza stanza) {}
+        public void sentWhileInactive(UserSession session, Stanza stanza) {}
     };
 
     /**
      * Returns how long the session stays resumable after it has lost its connection, or zero if its client cannot be
      * woken.
      */
-    Duration sleepTimeout(ClientSession session);
+    Duration sleepTimeout(UserSession session);
 
     /**
      * Reports an outbound stanza that is waiting for the client, because the client is disconnected or does not
      * respond.
      */
-    void unread(ClientSession session, Stanza stanza);
+    void unread(UserSession session, Stanza stanza);
 
     /** Reports a stanza that was sent to a connected client which has declared itself inactive (XEP-0352). */
-    void sentWhileInactive(ClientSession session, Stanza stanza);
+    void sentWhileInactive(UserSession session, Stanza stanza);
 }

@@ -11,7 +11,6 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -92,10 +91,6 @@ public final class Sessions implements AutoCloseable {
     /** Returns the priority of an address, whether or not it has a session. */
     public Priority priorityOf(Jid address) {
         return context.priorities().of(address);
-    }
-
-    NodeId node() {
-        return cluster.self();
     }
 
     /** Returns the number of sessions on this node. */
@@ -225,7 +220,7 @@ public final class Sessions implements AutoCloseable {
             if (endpoint instanceof ClientSession session) {
                 if ((session.isResumable() || session.isRestoring())
                         && (open || context.replication().hasStandby())) {
-                    session.dropConnection();
+                    session.lifecycle().dropConnection();
                 } else {
                     session.close(error);
                 }

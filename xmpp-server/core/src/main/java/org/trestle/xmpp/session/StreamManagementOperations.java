@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session;
 
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -63,8 +64,8 @@ public interface StreamManagementOperations extends StreamManagementCallbacks {
      */
     boolean isOverdue();
 
-    /** Detaches the session from its lost connection and starts the resumption timeout. */
-    void detach();
+    /** Called when the session has lost its connection. Returns how long it stays resumable. */
+    Duration onDetached();
 
     /** Records the final handled count of an ended session, for a client that tries to resume it too late. */
     void recordFinalCount();

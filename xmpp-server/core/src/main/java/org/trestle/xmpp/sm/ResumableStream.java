@@ -7,7 +7,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.time.Timers;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -57,9 +56,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private @Nullable List<UnacknowledgedQueue.SentStanza> awaitingBinding;
 
     private volatile @Nullable PushHibernatedSessionState sleep;
-
-    private int detachCount;
-    private Timers.@Nullable Timer expiryTimer;
 
     ResumableStream(ClientSession session, StreamManagementFactory shared) {
         this.session = session;
@@ -297,7 +293,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             PushHibernatedSessionState.end(session);
             resend();
         } else {
-            detach();
+            session.lifecycle().detach();
         }
     }
 
@@ -329,23 +325,12 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     @Override
-    public void detach() {
+    public Duration onDetached() {
         replication.discardWithheld();
-        session.lifecycle().detach();
         ackRequests.cancel();
-        int detachNumber = ++detachCount;
-        expiryTimer = context.timers()
-                .after(
-                        startSleepIfWakeable(),
-                        () -> session.onLoop(() -> {
-                            if (session.isDetached() && detachNumber == detachCount) {
-                                context.meters().resumptionExpired();
-                                session.end(null);
-                            }
-                        }));
+        Duration resumable = startSleepIfWakeable();
         ackRequests.reportUnread();
-        context.meters().detached();
-        session.onDisconnected();
+        return resumable;
     }
 
     /**
@@ -380,7 +365,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         if (wasAttached && inbound.isSettled()) {
             session.onDisconnected();
         } else if (wasAttached) {
-            detach();
+            session.lifecycle().detach();
         }
         if (wasAttached) {
             previous.abandon(
@@ -418,7 +403,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private ResumeResult attach(XmppStream other) {
         session.lifecycle().attach();
         ackRequests.cancel();
-        cancelExpiry();
         sleep = null;
         PushHibernatedSessionState.end(session);
         session.attachStream(other);
@@ -456,7 +440,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public void releaseQueue() {
-        cancelExpiry();
         if (session.lifecycle().ownership() == SessionLifecycle.Ownership.MOVED) {
             replication.discardWithheld();
             unacknowledged.drain();
@@ -499,14 +482,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
                 && ackRequests.isIdle()
                 && inbound.isIdle()
                 && replication.isIdle();
-    }
-
-    private void cancelExpiry() {
-        Timers.Timer timer = expiryTimer;
-        expiryTimer = null;
-        if (timer != null) {
-            timer.cancel();
-        }
     }
 
     // The following methods implement InboundAckTracker.Host.

@@ -36,7 +36,11 @@ public final class StreamLifecycleHandler implements XmppStream {
     private final StreamCounters counters;
     private final StreamTaskScheduler tasks;
     private final StreamProtocolHandler protocol;
-    private final StreamOutput output;
+
+    /** The stanzas that are sent before the stream is open. */
+    private final PreBindStanzaQueue early;
+
+    private @Nullable BufferUsageListener buffers;
 
     private volatile StreamPhase phase = StreamPhase.NEGOTIATING;
     private @Nullable StreamListener listener;
@@ -59,7 +63,7 @@ public final class StreamLifecycleHandler implements XmppStream {
         this.limits = limits;
         this.counters = counters;
         this.tasks = new StreamTaskScheduler(transport, this::failed);
-        this.output = new StreamOutput(transport, limits, counters);
+        this.early = new PreBindStanzaQueue(limits.maxWaiting());
         this.protocol = protocol.apply(this);
     }
 
@@ -188,7 +192,7 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     @Override
     public List<Stanza> takeQueuedStanzas() {
-        return output.early().drain();
+        return early.drain();
     }
 
     @Override
@@ -280,10 +284,8 @@ public final class StreamLifecycleHandler implements XmppStream {
         phase = StreamPhase.OPEN;
         tasks.cancelDeadline();
         answer.run();
-        boolean slowed = !output.early().isBelowBackpressure();
-        for (Stanza stanza = output.early().next();
-                stanza != null;
-                stanza = output.early().next()) {
+        boolean slowed = !early.isBelowBackpressure();
+        for (Stanza stanza = early.next(); stanza != null; stanza = early.next()) {
             write(stanza);
         }
         if (slowed && writable()) {
@@ -340,8 +342,8 @@ public final class StreamLifecycleHandler implements XmppStream {
         if (phase != StreamPhase.NEGOTIATING) {
             return write(stanza);
         }
-        if (!output.early().add(stanza)) {
-            output.early().clear();
+        if (!early.add(stanza)) {
+            early.clear();
             close(StreamError.of(Condition.RESOURCE_CONSTRAINT, "too many stanzas are queued for this stream"));
             return false;
         }
@@ -356,7 +358,9 @@ public final class StreamLifecycleHandler implements XmppStream {
     @Override
     public void watchBuffers(BufferUsageListener watch) {
         if (phase != StreamPhase.CLOSED) {
-            output.watchBuffers(watch);
+            buffers = watch;
+            early.watch(watch);
+            transport.watchBuffers(watch);
         }
     }
 
@@ -364,8 +368,14 @@ public final class StreamLifecycleHandler implements XmppStream {
         if (hasEnded()) {
             return false;
         }
-        output.write(stanza);
+        counters.count(Event.STANZA_SENT);
+        transport.send(stanza);
         return true;
+    }
+
+    @Override
+    public boolean hasAcceptedOutputWithin(Duration period) {
+        return transport.hasAcceptedOutputWithin(period);
     }
 
     /**
@@ -374,15 +384,10 @@ public final class StreamLifecycleHandler implements XmppStream {
      * resumption may have to wait until the cluster has detected a node failure.
      */
     @Override
-    public boolean hasAcceptedOutputWithin(Duration period) {
-        return transport.hasAcceptedOutputWithin(period);
-    }
-
-    @Override
     public boolean writable() {
         return phase == StreamPhase.OPEN
                 ? transport.writable()
-                : phase == StreamPhase.NEGOTIATING && output.early().isBelowBackpressure();
+                : phase == StreamPhase.NEGOTIATING && early.isBelowBackpressure();
     }
 
     @Override
@@ -488,7 +493,7 @@ public final class StreamLifecycleHandler implements XmppStream {
             close(error);
             return;
         }
-        output.sendFinalAcknowledgement(this);
+        sendFinalAcknowledgement();
         phase = StreamPhase.HALF_CLOSED;
         tasks.deadline(limits.closing(), transport::abort);
         transport.end(error);
@@ -508,18 +513,18 @@ public final class StreamLifecycleHandler implements XmppStream {
         if (!hasEnded()) {
             phase = StreamPhase.CLOSED;
             tasks.cancelDeadline();
-            output.early().clear();
+            early.clear();
             protocol.streamEnded();
         }
         transport.abort();
-        output.discardUnderMemoryPressure();
+        discardUnderMemoryPressure();
     }
 
     // The following methods close the stream.
 
     private void end(@Nullable StreamError error) {
         if (phase == StreamPhase.OPEN) {
-            output.sendFinalAcknowledgement(this);
+            sendFinalAcknowledgement();
         }
         phase = StreamPhase.CLOSING;
         tasks.deadline(limits.closing(), transport::abort);
@@ -527,9 +532,33 @@ public final class StreamLifecycleHandler implements XmppStream {
         if (!headerSent) {
             sendHeader(protocol.serverHeader(), null);
         }
-        output.early().clear();
+        early.clear();
         transport.end(error);
-        output.discardUnderMemoryPressure();
+        discardUnderMemoryPressure();
+    }
+
+    /**
+     * Sends a final acknowledgement, so that the peer does not resend handled stanzas on its next stream (XEP-0198 4).
+     * Outbound stanzas that are still waiting for replication are sent first. Sending them can end the stream, which then sends nothing more.
+     */
+    private void sendFinalAcknowledgement() {
+        StreamManagementCallbacks management = listener == null ? null : listener.management();
+        if (management != null && management.isEnabled()) {
+            management.ending();
+            if (!endedByPeer) {
+                sendXml(StreamLevelXmlBuilder.acknowledgement(management.finalCount()));
+            }
+        }
+    }
+
+    /**
+     * Discards the unsent output of an ended stream if memory is short. With enough memory, the output is kept so that
+     * the peer can still read it.
+     */
+    private void discardUnderMemoryPressure() {
+        if (buffers != null && buffers.mustDiscard()) {
+            transport.discard();
+        }
     }
 
     /**
@@ -554,7 +583,7 @@ public final class StreamLifecycleHandler implements XmppStream {
      * @param broken whether the connection was lost before either side closed the stream
      */
     private void notifyEnded(boolean broken) {
-        output.early().clear();
+        early.clear();
         protocol.streamEnded();
         StreamListener current = listener;
         listener = null;

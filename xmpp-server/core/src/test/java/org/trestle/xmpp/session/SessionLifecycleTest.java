@@ -2,39 +2,30 @@ package org.trestle.xmpp.session;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.util.ArrayList;
-import java.util.List;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.xmpp.session.SessionLifecycle.Connection;
+import org.trestle.xmpp.session.SessionLifecycle.Event;
 import org.trestle.xmpp.session.SessionLifecycle.Ownership;
 import org.trestle.xmpp.session.SessionLifecycle.Phase;
+import org.trestle.xmpp.session.SessionLifecycle.State;
 
 final class SessionLifecycleTest {
-    private final SessionLifecycle lifecycle = new SessionLifecycle(Phase.RESTORING);
-
-    @Test
-    void aLateSuspensionDoesNotUndoAMove() {
-        lifecycle.advance(Ownership.MOVED);
-        lifecycle.advance(Ownership.SUSPENDED);
-        assertEquals(Ownership.MOVED, lifecycle.ownership());
-    }
-
-    @Test
-    void aTaskWaitsForTheReplicaAndRunsOnce() {
-        List<Phase> seen = new ArrayList<>();
-        lifecycle.whenRestored(() -> seen.add(lifecycle.phase()));
-        assertEquals(List.of(), seen);
-        lifecycle.establish();
-        lifecycle.establish();
-        assertEquals(List.of(Phase.ESTABLISHED), seen);
-    }
-
-    @Test
-    void theEndOfADisconnectLeavesADetachedSessionDetached() {
-        lifecycle.beginDisconnect();
-        assertEquals(Connection.DISCONNECTING, lifecycle.connection());
-        lifecycle.detach();
-        lifecycle.endDisconnect();
-        assertEquals(Connection.DETACHED, lifecycle.connection());
+    @ParameterizedTest
+    @CsvSource({
+        "ESTABLISH ESTABLISH, ESTABLISHED, LOCAL, ATTACHED",
+        "SUSPEND ESTABLISH DETACH ATTACH, ESTABLISHED, SUSPENDED, ATTACHED",
+        "MOVE SUSPEND, RESTORING, MOVED, ATTACHED",
+        "BEGIN_DISCONNECT, RESTORING, LOCAL, DISCONNECTING",
+        "BEGIN_DISCONNECT END_DISCONNECT, RESTORING, LOCAL, ATTACHED",
+        "BEGIN_DISCONNECT DETACH END_DISCONNECT, RESTORING, LOCAL, DETACHED",
+        "DETACH BEGIN_DISCONNECT END_DISCONNECT, RESTORING, LOCAL, DETACHED"
+    })
+    void eventsLeadToAState(String events, Phase phase, Ownership ownership, Connection connection) {
+        State state = new State(Phase.RESTORING, Ownership.LOCAL, Connection.ATTACHED);
+        for (String event : events.split(" ")) {
+            state = state.next(Event.valueOf(event));
+        }
+        assertEquals(new State(phase, ownership, connection), state);
     }
 }

@@ -10,7 +10,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 
@@ -46,7 +46,7 @@ final class Announcer {
     }
 
     private void sendBatch(Iterator<BareJid> left, int all, String text, CompletableFuture<Integer> done) {
-        List<Endpoint> here = List.copyOf(services.endpoints().all());
+        List<ConnectedPeer> here = List.copyOf(services.endpoints().all());
         if (!left.hasNext() || here.isEmpty()) {
             done.complete(all);
             return;

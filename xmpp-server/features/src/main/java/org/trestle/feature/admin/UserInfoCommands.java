@@ -19,7 +19,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -97,9 +97,9 @@ final class UserInfoCommands {
         Set<String> addresses = new LinkedHashSet<>();
         for (Binding binding : services.cluster().directory().bindings(account.toString())) {
             resources.add(binding.resource());
-            Endpoint here = services.endpoints().get(binding.session());
-            if (here != null && here.stream().peer().getAddress() != null) {
-                addresses.add(here.stream().peer().getAddress().getHostAddress());
+            ConnectedPeer here = services.endpoints().get(binding.session());
+            if (here != null && here.connectionPeer().client().getAddress() != null) {
+                addresses.add(here.connectionPeer().client().getAddress().getHostAddress());
             }
         }
         List<Field> fields = new ArrayList<>();

@@ -7,7 +7,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.policy.ClusterWideSetting;
@@ -35,7 +35,7 @@ final class WelcomeMessageSender implements ClusterSessionDirectory.Listener {
             return;
         }
         String text = ClusterWideSetting.WELCOME.get(services.cluster().tables());
-        Endpoint session = services.endpoints().get(after.session());
+        ConnectedPeer session = services.endpoints().get(after.session());
         if (text != null
                 && session != null
                 && LastSeen.of(services.cluster().tables(), after.account()).login() == null

@@ -16,7 +16,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * This node's cache of all non-empty block lists. It is consulted for every stanza, so the common cases are cheap: a
@@ -112,7 +112,7 @@ final class BlockListCache implements RouteHooks.Filter {
                 return null;
             }
             boolean broadcast = presence.type() == Presence.Type.AVAILABLE
-                    && !(source instanceof ClientSession session
+                    && !(source instanceof UserSession session
                             && session.presenceState().hasDirectedPresenceTo(to));
             return broadcast || source == null ? SILENT : BLOCKED;
         }

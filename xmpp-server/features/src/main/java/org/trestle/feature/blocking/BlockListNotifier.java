@@ -15,8 +15,8 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAttribute;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Applies a change of a block list to the sessions on this node. It pushes the change to sessions that have requested
@@ -41,7 +41,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
         if (jid instanceof FullJid full) {
             Binding binding =
                     services.cluster().directory().binding(full.bareJid().toString(), full.resource());
-            if (binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session) {
+            if (binding != null && services.endpoints().get(binding.session()) instanceof UserSession session) {
                 session.set(REQUESTED_BLOCK_LIST, true);
             }
         }
@@ -72,15 +72,15 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
     }
 
     /** Runs the task for each of the account's sessions on this node, on the session's event loop. */
-    private void sessions(String account, Consumer<ClientSession> task) {
+    private void sessions(String account, Consumer<UserSession> task) {
         for (Binding binding : services.cluster().directory().bindings(account)) {
-            if (services.endpoints().get(binding.session()) instanceof ClientSession session) {
+            if (services.endpoints().get(binding.session()) instanceof UserSession session) {
                 session.onLoop(() -> task.accept(session));
             }
         }
     }
 
-    private void push(ClientSession session, Element element) {
+    private void push(UserSession session, Element element) {
         if (session.get(REQUESTED_BLOCK_LIST)) {
             FullJid jid = session.address();
             session.deliver(
@@ -89,7 +89,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
     }
 
     /** Sends unavailable presence to the blocked JIDs that have received this session's presence. */
-    private void withdrawPresence(ClientSession session, BlockList list, Set<Jid> blocked) {
+    private void withdrawPresence(UserSession session, BlockList list, Set<Jid> blocked) {
         for (Jid recipient : session.presenceState().removeDirected(list::blocks)) {
             sendUnavailable(session, recipient);
         }
@@ -105,18 +105,18 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
         }
     }
 
-    private void sendUnavailable(ClientSession session, Jid to) {
+    private void sendUnavailable(UserSession session, Jid to) {
         context.router().route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), to), null);
     }
 
-    private void resendPresence(ClientSession session, Jid unblocked) {
+    private void resendPresence(UserSession session, Jid unblocked) {
         Presence presence = session.presence();
         if (presence != null && isSubscriber(session, unblocked)) {
             context.router().route(presence.withTo(unblocked), null);
         }
     }
 
-    private boolean isSubscriber(ClientSession session, Jid other) {
+    private boolean isSubscriber(UserSession session, Jid other) {
         BareJid account = session.address().bareJid();
         return context.presence().get().isSubscriber(account, other);
     }

@@ -20,7 +20,7 @@ import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Commits the changes to an account's block list in the order of the requests, and answers them. */
 final class BlockListWriter {
@@ -43,8 +43,8 @@ final class BlockListWriter {
     }
 
     /** Like {@link #write}, with a step that runs between the commit and the answer. */
-    void write(IqRequest request, UnaryOperator<BlockList> edit, Function<ClientSession, CompletionStage<?>> then) {
-        ClientSession sender = sender(request);
+    void write(IqRequest request, UnaryOperator<BlockList> edit, Function<UserSession, CompletionStage<?>> then) {
+        UserSession sender = sender(request);
         if (sender == null) {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED));
             return;
@@ -70,11 +70,11 @@ final class BlockListWriter {
                 }));
     }
 
-    private @Nullable ClientSession sender(IqRequest request) {
+    private @Nullable UserSession sender(IqRequest request) {
         Binding binding = request.iq().from() instanceof FullJid from
                 ? services.cluster().directory().binding(from.bareJid().toString(), from.resource())
                 : null;
-        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
+        return binding != null && services.endpoints().get(binding.session()) instanceof UserSession session
                 ? session
                 : null;
     }

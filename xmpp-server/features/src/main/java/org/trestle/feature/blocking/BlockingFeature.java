@@ -19,7 +19,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Implements XEP-0191. Each account has a replicated block list, which all nodes enforce. */
 public final class BlockingFeature implements Feature {
@@ -32,7 +32,7 @@ public final class BlockingFeature implements Feature {
          * Called on any thread when the addresses have been blocked. The request is answered when the result completes, with
          * the error of a {@code StanzaErrorException} if it fails.
          */
-        CompletionStage<?> blocked(ClientSession sender, Element block);
+        CompletionStage<?> blocked(UserSession sender, Element block);
     }
 
     private BlockListener listener = (sender, block) -> CompletableFuture.completedFuture(null);

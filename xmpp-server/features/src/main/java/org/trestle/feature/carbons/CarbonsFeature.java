@@ -16,7 +16,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Implements XEP-0280. The session directory records which resources have enabled carbons, so the sender's node sends
@@ -60,7 +60,7 @@ public final class CarbonsFeature implements Feature {
 
     /** Enables or disables carbons. Requesting the state that is already set is not an error. */
     private static void setEnabled(FeatureServices services, IqRequest request, boolean on) {
-        ClientSession session = session(services, request.iq().from());
+        UserSession session = session(services, request.iq().from());
         if (session == null) {
             request.refuse(StanzaError.of(StanzaError.Condition.NOT_ALLOWED));
             return;
@@ -75,12 +75,12 @@ public final class CarbonsFeature implements Feature {
         });
     }
 
-    private static @Nullable ClientSession session(FeatureServices services, @Nullable Jid jid) {
+    private static @Nullable UserSession session(FeatureServices services, @Nullable Jid jid) {
         if (!(jid instanceof FullJid full)) {
             return null;
         }
         Binding binding = services.cluster().directory().binding(full.bareJid().toString(), full.resource());
-        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
+        return binding != null && services.endpoints().get(binding.session()) instanceof UserSession session
                 ? session
                 : null;
     }

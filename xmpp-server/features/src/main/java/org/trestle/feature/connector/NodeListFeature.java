@@ -18,7 +18,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.runtime.ports.NodeListQuery;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -64,7 +64,7 @@ public final class NodeListFeature implements Feature {
 
     private void answer(IqRequest request, FeatureServices services, NodeListQuery query) {
         Jid from = request.iq().from();
-        Endpoint session = from == null ? null : services.localSession(from);
+        ConnectedPeer session = from == null ? null : services.localSession(from);
         nodes(services.timers().nanos(), query).whenComplete((nodes, failure) -> {
             if (failure != null) {
                 request.refuse(StanzaError.of(Condition.INTERNAL_SERVER_ERROR, "cannot list the nodes; try again"));
@@ -80,8 +80,8 @@ public final class NodeListFeature implements Feature {
         return from != null && services.componentNames().isComponent(from.domain());
     }
 
-    private static boolean maySee(Endpoint session, NodeList nodes) {
-        ConnectionPeer peer = session.stream().connectionPeer();
+    private static boolean maySee(ConnectedPeer session, NodeList nodes) {
+        ConnectionPeer peer = session.connectionPeer();
         return peer.edge() == null
                 && (session.priority() == Priority.RESERVED
                         || nodes.nodes().stream().allMatch(node -> AddressScope.isUsable(node.host(), peer)));

@@ -11,7 +11,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Implements XEP-0352. Presence for an inactive client is queued until an important stanza must be sent, and only the
@@ -31,7 +31,7 @@ public final class CsiFeature implements Feature {
         Element feature = Element.of("csi", NAMESPACE).build();
         Counter saved = context.services().registry().counter("xmpp.csi.saved");
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> feature);
-        Consumer<ClientSession> deactivate = session -> {
+        Consumer<UserSession> deactivate = session -> {
             if (!session.hasCsiQueue()) {
                 session.setCsiQueue(new InactiveClientQueue(session.address(), saved));
             }

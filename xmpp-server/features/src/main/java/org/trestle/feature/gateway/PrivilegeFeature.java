@@ -12,7 +12,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.component.ComponentNames;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -60,7 +60,7 @@ public final class PrivilegeFeature implements Feature {
             for (String domain : services.domains().all()) {
                 for (ComponentConnectionEntry entry :
                         services.cluster().directory().attachments(changed.name() + "." + domain)) {
-                    Endpoint connection = services.endpoints().get(entry.connection());
+                    ConnectedPeer connection = services.endpoints().get(entry.connection());
                     if (connection != null) {
                         connection.onLoop(() -> announce(services, connection, changed));
                     }
@@ -70,7 +70,7 @@ public final class PrivilegeFeature implements Feature {
     }
 
     /** Sends one announcement from each local domain, because gateways look up their privileges by a user's domain. */
-    private static void announce(FeatureServices services, Endpoint connection, Gateway gateway) {
+    private static void announce(FeatureServices services, ConnectedPeer connection, Gateway gateway) {
         Element privileges = announcement(gateway);
         for (String domain : new TreeSet<>(services.domains().all())) {
             connection.deliver(

@@ -17,7 +17,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.GatewayAuthorizer;
 import org.trestle.xmpp.feature.IqHandler;
@@ -37,7 +37,7 @@ final class PrivilegedStanzaHandler {
     }
 
     /** Sends the message that {@code wrapper} contains. Returns false if it is not a privileged message. */
-    boolean message(Message wrapper, Endpoint sender) {
+    boolean message(Message wrapper, ConnectedPeer sender) {
         Element privilege = wrapper.isError() ? null : wrapper.child("privilege", NAMESPACE);
         if (privilege == null) {
             return false;

@@ -26,7 +26,7 @@ import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** The commands with which users invite contacts, and administrators invite new users (XEP-0401). Thread-safe. */
 final class InvitationAdHocCommands {
@@ -116,7 +116,7 @@ final class InvitationAdHocCommands {
     }
 
     private CompletionStage<AdHocStep> issue(Jid requester, Kind kind, @Nullable String account) {
-        if (!(services.localSession(requester) instanceof ClientSession session)
+        if (!(services.localSession(requester) instanceof UserSession session)
                 || !session.loop().inEventLoop()) {
             return AdHocStep.refused(StanzaError.of(Condition.NOT_AUTHORIZED, "this session has ended; log in again"));
         }

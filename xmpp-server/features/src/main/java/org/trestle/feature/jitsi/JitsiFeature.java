@@ -22,7 +22,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -177,7 +177,7 @@ public final class JitsiFeature implements Feature {
             }
 
             @Override
-            public boolean handleServiceMessage(Message message, Endpoint sender) {
+            public boolean handleServiceMessage(Message message, ConnectedPeer sender) {
                 dispatcher.handle(message, Objects.requireNonNull(message.to()), sender);
                 return true;
             }

@@ -14,11 +14,11 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.IqHandler;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Gives the Jitsi services (such as polls or the lobby) access to the rooms, lets them store data per meeting, and
@@ -66,8 +66,8 @@ public final class JitsiServiceContext {
     }
 
     /** Returns the session of a participant who is connected to this node, or null. */
-    public @Nullable ClientSession session(Jid participant) {
-        return context.services().localSession(participant) instanceof ClientSession session ? session : null;
+    public @Nullable UserSession session(Jid participant) {
+        return context.services().localSession(participant) instanceof UserSession session ? session : null;
     }
 
     /** See {@link FeatureContext#issueCredentials}. */
@@ -144,7 +144,7 @@ public final class JitsiServiceContext {
      */
     public void send(JitsiService from, BareJid room, Predicate<Occupant> recipient, Element content) {
         for (Occupant each : rooms.occupants(room)) {
-            Endpoint here = recipient.test(each) ? endpoint(each) : null;
+            ConnectedPeer here = recipient.test(each) ? endpoint(each) : null;
             if (here != null) {
                 List<Stanza> stanzas = message(from, room, each, content);
                 here.runLater(() -> stanzas.forEach(stanza -> here.deliver(stanza, null)));
@@ -157,7 +157,7 @@ public final class JitsiServiceContext {
         message(from, room, recipient, content).forEach(each -> context.router().route(each, null));
     }
 
-    private @Nullable Endpoint endpoint(Occupant occupant) {
+    private @Nullable ConnectedPeer endpoint(Occupant occupant) {
         return context.services().endpoints().get(occupant.session());
     }
 }

@@ -23,13 +23,13 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Dispatches stanzas to the Jitsi services (such as polls or the lobby) that they are addressed to, and determines
@@ -100,7 +100,7 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         JitsiInstallation installation = installation(to.domain());
         JitsiService service = service(to.domain());
-        if (!(source instanceof Endpoint sender) || installation == null || service == null) {
+        if (!(source instanceof ConnectedPeer sender) || installation == null || service == null) {
             return;
         }
         if (stanza instanceof Iq iq && iq.isRequest()) {
@@ -110,7 +110,7 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
         }
     }
 
-    private void answer(Iq iq, JitsiService service, Endpoint sender) {
+    private void answer(Iq iq, JitsiService service, ConnectedPeer sender) {
         if (iq.child("query", INFO) != null) {
             Element.Builder query = Element.of("query", INFO)
                     .child(Element.of("identity", INFO)
@@ -128,7 +128,7 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
         }
     }
 
-    private void message(Message message, JitsiInstallation installation, JitsiService service, Endpoint sender) {
+    private void message(Message message, JitsiInstallation installation, JitsiService service, ConnectedPeer sender) {
         List<Element> content = message.content().elements();
         if (content.isEmpty()) {
             refuse(sender, message, StanzaError.of(Condition.BAD_REQUEST, "the message is empty"));
@@ -184,14 +184,14 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
      * The candidates are, in this order: the room named in the request, the room named in the URL of the sender's
      * connection, and any other meeting of the sender. The last case finds breakout rooms, which the URL does not name.
      */
-    private @Nullable BareJid room(@Nullable String named, JitsiInstallation installation, Endpoint sender) {
+    private @Nullable BareJid room(@Nullable String named, JitsiInstallation installation, ConnectedPeer sender) {
         if (named != null
                 && Jid.parse(named) instanceof BareJid room
                 && isMeeting(installation, room)
                 && rooms.occupant(room, sender.id()) != null) {
             return room;
         }
-        if (sender instanceof ClientSession session && !session.query().room().isEmpty()) {
+        if (sender instanceof UserSession session && !session.query().room().isEmpty()) {
             BareJid room =
                     installation.meeting(session.query().room(), session.query().prefix());
             if (room != null && isMeeting(installation, room) && rooms.occupant(room, sender.id()) != null) {
@@ -204,16 +204,16 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
                 .orElse(null);
     }
 
-    private void refuse(Endpoint sender, Stanza stanza, StanzaError reason) {
+    private void refuse(ConnectedPeer sender, Stanza stanza, StanzaError reason) {
         Stanza error = reason.error(stanza);
         if (error != null) {
             reply(sender, error);
         }
     }
 
-    private void reply(Endpoint sender, Stanza reply) {
+    private void reply(ConnectedPeer sender, Stanza reply) {
         sender.onLoop(() -> {
-            if (sender.deliver(reply, null) == Endpoint.Delivery.CLOSED) {
+            if (!sender.deliver(reply, null)) {
                 router.route(reply, null);
             }
         });

@@ -26,7 +26,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * The rules of Jitsi meeting rooms: the focus creates a room, and the room ends when the last occupant leaves. This
@@ -211,7 +211,7 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
-    public boolean handleServiceMessage(Message message, Endpoint sender) {
+    public boolean handleServiceMessage(Message message, ConnectedPeer sender) {
         return serviceRules.stream().anyMatch(each -> each.handleServiceMessage(message, sender));
     }
 

@@ -10,7 +10,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Refuses stanzas from unauthorized senders to a Jitsi Meet installation that requires tokens. It covers all addresses
@@ -26,7 +26,7 @@ record UnauthorizedSenderFilter(
     public RouteHooks.@Nullable Refusal filter(Stanza stanza, @Nullable StanzaSource source) {
         Jid to = stanza.to();
         Jid from = stanza.from();
-        if (!(source instanceof ClientSession session) || to == null || from == null) {
+        if (!(source instanceof UserSession session) || to == null || from == null) {
             return null;
         }
         JitsiInstallation installation = installationOf(to);
@@ -72,7 +72,7 @@ record UnauthorizedSenderFilter(
      * be an occupant of that room; otherwise any room of the installation suffices. Participants who joined before the
      * operator enabled tokens can thus continue their call, but cannot reach other rooms.
      */
-    private boolean isInCall(JitsiInstallation installation, ClientSession session, Jid to) {
+    private boolean isInCall(JitsiInstallation installation, UserSession session, Jid to) {
         if (to.bare() instanceof BareJid room && !installation.isServiceAccount(to)) {
             return rooms.occupant(room, session.id()) != null;
         }

@@ -24,7 +24,7 @@ import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
@@ -32,7 +32,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Commits messages to the archives of accounts. One log command contains the records for the sender's and the
@@ -83,7 +83,7 @@ final class AccountArchiveStore implements AutoCloseable {
      */
     CompletableFuture<Void> submit(
             Message message,
-            Endpoint sender,
+            ConnectedPeer sender,
             @Nullable BareJid author,
             @Nullable BareJid recipient,
             @Nullable ForwardedSource forwarded,
@@ -93,7 +93,7 @@ final class AccountArchiveStore implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         Change.Builder change = Change.of();
-        boolean fromClient = sender instanceof ClientSession && forwarded == null;
+        boolean fromClient = sender instanceof UserSession && forwarded == null;
         String recipientId = recipient == null || fromClient ? null : idOfCopy(message);
         Runnable release = null;
         ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
@@ -124,7 +124,7 @@ final class AccountArchiveStore implements AutoCloseable {
         }
         if (forwarded != null) {
             ArchiveDeduplicationTable.requireNewCopy(change, forwarded);
-        } else if (sender instanceof ClientSession session && session.isResumable()) {
+        } else if (sender instanceof UserSession session && session.isResumable()) {
             ArchiveDeduplicationTable.requireNew(
                     change,
                     session.address(),
@@ -160,18 +160,18 @@ final class AccountArchiveStore implements AutoCloseable {
     }
 
     /** Returns whether the message being handled is resent, and this node has applied the commit of its first copy. */
-    private boolean isKnownDuplicate(Endpoint sender) {
+    private boolean isKnownDuplicate(ConnectedPeer sender) {
         int number = sender.sequenceNumber();
         if (number == 0) {
             return false;
         }
-        return sender instanceof ClientSession session
-                ? session.management().inbound().hasRecentlyMigrated() && hasArchived(sender, number)
+        return sender instanceof UserSession session
+                ? session.hasRecentlyMigrated() && hasArchived(sender, number)
                 : sender.mayBeResending()
                         && ArchiveDeduplicationTable.containsOnStream(tables, sender.sequenceId(), number);
     }
 
-    private boolean hasArchived(Endpoint sender, int number) {
+    private boolean hasArchived(ConnectedPeer sender, int number) {
         return ArchiveDeduplicationTable.contains(
                 tables, sender.address(), sender.id(), ArchiveDeduplicationTable.ACCOUNTS, number);
     }
@@ -180,7 +180,7 @@ final class AccountArchiveStore implements AutoCloseable {
      * Commits a message again that only its sender archives. It has been delivered, so it can no longer be refused. Runs on
      * the sender's event loop, where the result completes too.
      */
-    private CompletionStage<Void> retry(Supplier<Change> change, Endpoint sender, Throwable failure, int retries) {
+    private CompletionStage<Void> retry(Supplier<Change> change, ConnectedPeer sender, Throwable failure, int retries) {
         if (retries == 0 || sender.willResend() || CommitFailureStanzaErrors.isStateFull(failure)) {
             return CompletableFuture.failedFuture(failure);
         }
@@ -239,7 +239,7 @@ final class AccountArchiveStore implements AutoCloseable {
         return entries.isEmpty() ? write : write.append(entries, payload);
     }
 
-    private CompletionStage<Void> commit(Change change, Endpoint sender, @Nullable Runnable afterCommit) {
+    private CompletionStage<Void> commit(Change change, ConnectedPeer sender, @Nullable Runnable afterCommit) {
         CompletionStage<Tables.Outcome> written;
         try {
             written = sender.commit(tables, change);

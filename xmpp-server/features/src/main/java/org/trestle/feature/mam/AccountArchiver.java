@@ -13,13 +13,13 @@ import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.store.StoreException;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.route.DomainKind;
 import org.trestle.xmpp.route.MessageArchiver;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Commits the messages that must be stored in the archives of accounts. If a message cannot be archived, its sender
@@ -53,10 +53,10 @@ final class AccountArchiver implements MessageArchiver {
     }
 
     @Override
-    public Takeover archive(Message message, Endpoint sender, DomainKind kind) {
+    public Takeover archive(Message message, ConnectedPeer sender, DomainKind kind) {
         Jid to = message.to();
         Jid from = message.from();
-        boolean isClient = sender instanceof ClientSession;
+        boolean isClient = sender instanceof UserSession;
         if (to == null
                 || from == null
                 || (isClient && (sender.priority() == Priority.ANONYMOUS || !from.equals(sender.address())))
@@ -76,8 +76,8 @@ final class AccountArchiver implements MessageArchiver {
     }
 
     /** Returns the local account in whose name a client or a privileged gateway (XEP-0356) sends, or null. */
-    private @Nullable BareJid authorOf(Jid from, Endpoint sender) {
-        if (sender instanceof ClientSession) {
+    private @Nullable BareJid authorOf(Jid from, ConnectedPeer sender) {
+        if (sender instanceof UserSession) {
             return sender.priority() == Priority.ACCOUNT ? (BareJid) from.bare() : null;
         }
         return from instanceof BareJid user && context.services().domains().test(user.domain()) ? user : null;
@@ -88,7 +88,7 @@ final class AccountArchiver implements MessageArchiver {
             throws StanzaErrorException {
         Jid to = message.to();
         Jid from = message.from();
-        Endpoint sender = source.sender();
+        ConnectedPeer sender = source.sender();
         if (to == null
                 || from == null
                 || !policy.isEnabled()
@@ -111,7 +111,8 @@ final class AccountArchiver implements MessageArchiver {
         }
     }
 
-    private Takeover submit(Message message, Endpoint sender, @Nullable BareJid author, @Nullable BareJid recipient) {
+    private Takeover submit(
+            Message message, ConnectedPeer sender, @Nullable BareJid author, @Nullable BareJid recipient) {
         String sequenceId = sender.sequenceId();
         int number = sender.sequenceNumber();
         Consumer<StanzaError> refuse = error -> {
@@ -139,7 +140,7 @@ final class AccountArchiver implements MessageArchiver {
     /** Handles a commit that has failed, and therefore has no effect. Runs on the sender's event loop. */
     private void onFailure(
             Message message,
-            Endpoint sender,
+            ConnectedPeer sender,
             @Nullable BareJid recipient,
             Throwable failure,
             Consumer<StanzaError> refuse) {

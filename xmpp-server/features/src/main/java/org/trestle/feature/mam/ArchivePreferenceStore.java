@@ -16,7 +16,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
@@ -76,7 +76,7 @@ final class ArchivePreferenceStore {
      * Commits an account's preferences. Completes when the other nodes have also applied the change, so that it affects
      * the messages routed by any node.
      */
-    CompletionStage<?> put(BareJid account, ArchivePreferences preferences, Endpoint requester) {
+    CompletionStage<?> put(BareJid account, ArchivePreferences preferences, ConnectedPeer requester) {
         return requester
                 .commit(tables, change(account, preferences))
                 .thenCompose(outcome -> tables.awaitAppliedEverywhere());

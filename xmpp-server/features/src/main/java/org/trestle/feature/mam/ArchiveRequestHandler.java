@@ -24,7 +24,6 @@ import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.archive.ArchivePayload;
 import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.archive.ArchiveResults;
-import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -33,7 +32,7 @@ import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Answers an account's requests for its archive and its archiving preferences. Each node runs one archive query per
@@ -42,7 +41,7 @@ import org.trestle.xmpp.session.ClientSession;
 final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     /** Handles a request from a session whose account has an archive. */
     interface SessionHandler {
-        void handle(IqRequest request, ClientSession session) throws StanzaErrorException;
+        void handle(IqRequest request, UserSession session) throws StanzaErrorException;
     }
 
     private final FeatureServices services;
@@ -63,7 +62,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     /** Wraps a handler, and refuses the requests of accounts that have no archive. */
     IqHandler forOwner(SessionHandler handler) {
         return request -> {
-            ClientSession session = sessionOf(request);
+            UserSession session = sessionOf(request);
             if (!policy.isEnabled() || session == null) {
                 request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
             } else if (!policy.hasArchive(session.address().bareJid())) {
@@ -78,13 +77,13 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         };
     }
 
-    private @Nullable ClientSession sessionOf(IqRequest request) {
-        return request.iq().from() instanceof FullJid jid && services.localSession(jid) instanceof ClientSession session
+    private @Nullable UserSession sessionOf(IqRequest request) {
+        return request.iq().from() instanceof FullJid jid && services.localSession(jid) instanceof UserSession session
                 ? session
                 : null;
     }
 
-    void query(IqRequest request, ClientSession session) throws StanzaErrorException {
+    void query(IqRequest request, UserSession session) throws StanzaErrorException {
         BareJid account = session.address().bareJid();
         ArchiveRequest parsed =
                 ArchiveRequest.parse(request.element(), ArchiveIdentifier.messagesOf(account.toString()));
@@ -131,7 +130,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         }
     }
 
-    void metadata(IqRequest request, ClientSession session) {
+    void metadata(IqRequest request, UserSession session) {
         read(
                 request,
                 session,
@@ -149,7 +148,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
      * @return a stage that completes when the read has ended, successfully or not
      */
     private CompletionStage<Void> read(
-            IqRequest request, ClientSession session, Function<StoreReader, CompletionStage<List<Stanza>>> read) {
+            IqRequest request, UserSession session, Function<StoreReader, CompletionStage<List<Stanza>>> read) {
         CompletionStage<Void> answered = reads.submit(session.address().bareJid(), session.loop(), () -> {
             CompletableFuture<Void> sent = new CompletableFuture<>();
             if (session.isClosed()) {
@@ -175,20 +174,20 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         return answered;
     }
 
-    private static void send(IqRequest request, ClientSession session, List<Stanza> stanzas) {
+    private static void send(IqRequest request, UserSession session, List<Stanza> stanzas) {
         for (Stanza result : stanzas.subList(0, stanzas.size() - 1)) {
             // Mark each result as a copy, so that it is not rerouted to another resource if the session ends before
             // receiving it.
-            session.deliver(result, null, true, null, StanzaOrigin.none());
+            session.deliverWithoutRerouting(result);
         }
         request.reply().accept(stanzas.get(stanzas.size() - 1));
     }
 
-    void getPreferences(IqRequest request, ClientSession session) {
+    void getPreferences(IqRequest request, UserSession session) {
         request.answer(preferences.of(session.address().bareJid()).element());
     }
 
-    void setPreferences(IqRequest request, ClientSession session) throws StanzaErrorException {
+    void setPreferences(IqRequest request, UserSession session) throws StanzaErrorException {
         ArchivePreferences wanted = ArchivePreferences.parse(request.element());
         session.deferAckUntil(preferences
                 .put(session.address().bareJid(), wanted, session)

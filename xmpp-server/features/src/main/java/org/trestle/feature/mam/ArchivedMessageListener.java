@@ -17,11 +17,11 @@ import org.trestle.store.StoreListener;
 import org.trestle.store.StoreOperation;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.route.CommittedMessage;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Passes each archived message from the log to the router. It runs on the apply thread of every node. */
@@ -68,8 +68,8 @@ final class ArchivedMessageListener implements StoreListener {
      */
     @Override
     public void skipped() {
-        for (Endpoint endpoint : context.services().endpoints().all()) {
-            if (endpoint instanceof ClientSession session) {
+        for (ConnectedPeer endpoint : context.services().endpoints().all()) {
+            if (endpoint instanceof UserSession session) {
                 session.runLater(() -> {
                     if (isServedHere(session)
                             && context.storedMessages()
@@ -85,7 +85,7 @@ final class ArchivedMessageListener implements StoreListener {
      * Returns whether this node still hosts the session. A session that has failed over received the skipped messages
      * on another node, and must not be ended.
      */
-    private boolean isServedHere(ClientSession session) {
+    private boolean isServedHere(UserSession session) {
         Cluster cluster = context.services().cluster();
         FullJid jid = session.address();
         Binding binding = cluster.directory().binding(jid.bareJid().toString(), jid.resource());

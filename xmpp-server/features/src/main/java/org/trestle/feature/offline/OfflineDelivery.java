@@ -27,8 +27,8 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.store.replica.StoreLimits;
 import org.trestle.xmpp.archive.ArchiveIds;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.Outbox;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -423,7 +423,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                 : ArchiveIds.unstamped(kept.delivered(), account);
         // Mark the message as a copy, so that it is not rerouted if the session ends. Rerouting is unnecessary, because
         // the message stays in offline storage until the client has confirmed it.
-        boolean accepted = session.deliver(message, null, true, null, origin) == Endpoint.Delivery.ACCEPTED;
+        boolean accepted = session.outbox().deliver(message, null, true, null, origin) == Outbox.Delivery.ACCEPTED;
         if (accepted) {
             delivered.increment();
             if (origin.sequenceNumber() != 0) {

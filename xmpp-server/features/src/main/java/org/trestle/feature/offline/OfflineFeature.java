@@ -19,7 +19,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -30,6 +30,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
+import org.trestle.xmpp.session.ClientSession;
 
 /**
  * Implements XEP-0160. Messages for an account without an available resource are stored in the replicated state, within
@@ -90,8 +91,11 @@ public final class OfflineFeature implements Feature {
         context.undeliverable(
                 (message, account, sender, origin) -> storeMessage(context, store, message, account, sender, origin));
         context.onAvailable(
-                "offline messages", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), delivery::available);
-        context.route().beforeLogDelivery(delivery::beforeLogDelivery);
+                "offline messages",
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
+                session -> delivery.available((ClientSession) session));
+        context.route()
+                .beforeLogDelivery((session, index) -> delivery.beforeLogDelivery((ClientSession) session, index));
         context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store, delivery));
         context.iqResponses(
                 OfflineDelivery.PING_ID_PREFIX,
@@ -133,7 +137,7 @@ public final class OfflineFeature implements Feature {
         // A message that is already archived has a longer stanza ID than other messages. It arrives here if it was
         // delivered to a session that ended before the client received it.
         boolean archived = stanzaId != null && stanzaId.length() > UNARCHIVED_ID_CHARS;
-        if (sender instanceof Endpoint endpoint && endpoint.loop().inEventLoop()) {
+        if (sender instanceof ConnectedPeer endpoint && endpoint.loop().inEventLoop()) {
             // The sender's earlier archived messages and room messages must be in the log first.
             context.services().delivery().commits().flush(endpoint.loop());
         }
@@ -153,12 +157,12 @@ public final class OfflineFeature implements Feature {
         if (kept == null) {
             return archived;
         }
-        if (sender instanceof Endpoint endpoint) {
+        if (sender instanceof ConnectedPeer endpoint) {
             endpoint.deferAckUntil(kept);
         }
-        boolean isRedelivery = !(sender instanceof Endpoint) && message.child("delay", "urn:xmpp:delay") != null;
+        boolean isRedelivery = !(sender instanceof ConnectedPeer) && message.child("delay", "urn:xmpp:delay") != null;
         kept.whenComplete((outcome, failed) -> {
-            if (failed != null && sender instanceof Endpoint endpoint && endpoint.willResend()) {
+            if (failed != null && sender instanceof ConnectedPeer endpoint && endpoint.willResend()) {
                 return;
             }
             if (failed == null && outcome.applied() && !archived) {
@@ -215,7 +219,7 @@ public final class OfflineFeature implements Feature {
      * stopping or has lost its quorum. In that case, the caller must retry storing the message instead of bouncing it.
      */
     private boolean canBounce(@Nullable StanzaSource sender, FeatureContext context) {
-        return sender instanceof Endpoint endpoint
+        return sender instanceof ConnectedPeer endpoint
                 ? !endpoint.isClosed()
                 : !closed && context.services().cluster().serving();
     }
@@ -226,7 +230,7 @@ public final class OfflineFeature implements Feature {
         if (error == null) {
             return;
         }
-        if (sender instanceof Endpoint endpoint) {
+        if (sender instanceof ConnectedPeer endpoint) {
             endpoint.onLoop(() -> router.route(error, null));
         } else {
             router.route(error, null);

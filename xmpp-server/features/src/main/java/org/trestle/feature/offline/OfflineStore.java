@@ -27,7 +27,7 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaSource;
 
 /**
@@ -236,7 +236,7 @@ final class OfflineStore {
         }
         Change change =
                 Change.of().put(TABLE, account + "/" + id, value, Change.ABSENT).build();
-        return (sender instanceof Endpoint endpoint
+        return (sender instanceof ConnectedPeer endpoint
                         ? endpoint.commit(tables, change)
                         : tables.awaitOutcome(tables.commit(change)))
                 .whenComplete((outcome, failed) -> {

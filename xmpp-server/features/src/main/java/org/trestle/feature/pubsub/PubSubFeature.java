@@ -30,8 +30,8 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceExtension;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Builds and connects PEP, the publish-subscribe service, vCards and private XML. They are one feature because vCards
@@ -132,7 +132,7 @@ public final class PubSubFeature implements Feature {
         context.untilClosed(store.index().watchAvatars(avatars::avatarChanged));
         context.presence().get().extend(new PresenceExtension() {
             @Override
-            public Presence outgoing(ClientSession session, Presence presence) {
+            public Presence outgoing(UserSession session, Presence presence) {
                 return avatars.withHash(session, presence);
             }
 

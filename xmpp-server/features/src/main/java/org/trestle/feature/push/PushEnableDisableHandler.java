@@ -15,7 +15,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Handles a client's requests to enable and disable notifications (XEP-0357 5 and 6), on its event loop. */
 final class PushEnableDisableHandler {
@@ -35,7 +35,7 @@ final class PushEnableDisableHandler {
     }
 
     void enable(IqRequest request) {
-        ClientSession session = sender(request);
+        UserSession session = sender(request);
         Jid service = session == null ? null : service(request);
         if (session == null || service == null) {
             return;
@@ -78,7 +78,7 @@ final class PushEnableDisableHandler {
     }
 
     void disable(IqRequest request) {
-        ClientSession session = sender(request);
+        UserSession session = sender(request);
         Jid service = session == null ? null : service(request);
         if (session != null && service != null) {
             String node = request.element().attribute("node");
@@ -87,9 +87,8 @@ final class PushEnableDisableHandler {
     }
 
     /** Returns the requesting session, or refuses the request and returns null. */
-    private @Nullable ClientSession sender(IqRequest request) {
-        if (request.iq().from() instanceof FullJid from
-                && services.localSession(from) instanceof ClientSession session) {
+    private @Nullable UserSession sender(IqRequest request) {
+        if (request.iq().from() instanceof FullJid from && services.localSession(from) instanceof UserSession session) {
             return session;
         }
         request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "only a client can change its push registrations"));
@@ -108,7 +107,7 @@ final class PushEnableDisableHandler {
         return service;
     }
 
-    private static void answerWhenStored(IqRequest request, ClientSession session, CompletionStage<Void> stored) {
+    private static void answerWhenStored(IqRequest request, UserSession session, CompletionStage<Void> stored) {
         session.pending(request.iq(), stored);
         session.deferAckUntil(stored.whenComplete((done, failed) -> {
             if (failed == null) {

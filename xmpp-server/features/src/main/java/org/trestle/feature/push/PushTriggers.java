@@ -7,9 +7,9 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.session.SessionPushWakeupHook;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Decides when a device gets a push notification. If the device has a session, the node that hosts the session sends
@@ -30,12 +30,12 @@ final class PushTriggers implements SessionPushWakeupHook {
     }
 
     @Override
-    public Duration sleepTimeout(ClientSession session) {
+    public Duration sleepTimeout(UserSession session) {
         return registrations(session).isEmpty() ? Duration.ZERO : SLEEP_TIMEOUT;
     }
 
     @Override
-    public void unread(ClientSession session, Stanza stanza) {
+    public void unread(UserSession session, Stanza stanza) {
         notify(session, stanza, false);
     }
 
@@ -44,11 +44,11 @@ final class PushTriggers implements SessionPushWakeupHook {
      * stream. The connection may be dead without the server knowing it, and a call cannot wait for a timeout.
      */
     @Override
-    public void sentWhileInactive(ClientSession session, Stanza stanza) {
+    public void sentWhileInactive(UserSession session, Stanza stanza) {
         notify(session, stanza, true);
     }
 
-    private void notify(ClientSession session, Stanza stanza, boolean callsOnly) {
+    private void notify(UserSession session, Stanza stanza, boolean callsOnly) {
         BareJid account = session.address().bareJid();
         List<PushRegistration> registrations = stanza instanceof Message ? registrations(session) : List.of();
         PushEvent event = registrations.isEmpty() ? null : PushEvent.of(stanza, account);
@@ -57,7 +57,7 @@ final class PushTriggers implements SessionPushWakeupHook {
         }
     }
 
-    private List<PushRegistration> registrations(ClientSession session) {
+    private List<PushRegistration> registrations(UserSession session) {
         return store.of(session.address().bareJid()).stream()
                 .filter(each -> each.resource().equals(session.address().resource()))
                 .toList();

@@ -16,14 +16,14 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Notifies the clients on this node of each change to their rosters, in log order. A client receives any subscription
@@ -79,7 +79,7 @@ final class RosterNotifier {
             }
             return;
         }
-        List<ClientSession> sessions = sessions(after.key());
+        List<UserSession> sessions = sessions(after.key());
         if (sessions.isEmpty() || !(Jid.parse(after.key()) instanceof BareJid account)) {
             return;
         }
@@ -88,18 +88,14 @@ final class RosterNotifier {
         if (now != null) {
             Difference difference =
                     difference(old == null ? Roster.EMPTY : old.roster(), now, rosters.sharedOf(account));
-            sessions.forEach(
-                    session -> services.delivery().deliverFromLog(session, () -> notifySession(session, difference)));
+            sessions.forEach(session -> session.runInLogOrder(() -> notifySession(session, difference)));
             // Report each new presence subscriber to other features, such as PEP. Only the node that hosts the
             // account's oldest session does this, so that each subscriber is reported once.
-            ClientSession first = sessions.get(0);
+            UserSession first = sessions.get(0);
             if (!difference.gained.isEmpty()
                     && directory.bindings(after.key()).get(0).session().equals(first.id())) {
-                services.delivery()
-                        .deliverFromLog(
-                                first,
-                                () -> difference.gained.forEach(
-                                        contact -> extension.subscriberAdded(account, contact)));
+                first.runInLogOrder(
+                        () -> difference.gained.forEach(contact -> extension.subscriberAdded(account, contact)));
             }
         }
     }
@@ -108,7 +104,7 @@ final class RosterNotifier {
      * Pushes every roster item to the session's client if the roster changed while the session was moving between
      * nodes.
      */
-    void returned(ClientSession session) {
+    void returned(UserSession session) {
         RosterStore.VersionedRoster now = rosters.of(session.address().bareJid());
         SharedContacts shared = rosters.sharedOf(session.address().bareJid());
         if (RosterVersions.isInterested(session) && RosterVersions.advance(session, now.version())) {
@@ -124,8 +120,8 @@ final class RosterNotifier {
     /** Notifies the local clients of an account that its groups have changed. Runs on the thread that applies the log. */
     void groupsChanged(BareJid account, List<SharedGroup> before, List<SharedGroup> after) {
         SharedContacts latest = new SharedContacts(account, after);
-        for (ClientSession session : sessions(account.toString())) {
-            services.delivery().deliverFromLog(session, () -> {
+        for (UserSession session : sessions(account.toString())) {
+            session.runInLogOrder(() -> {
                 SharedContactPusher running = session.pacedOutput().pending(SharedContactPusher.class);
                 SharedContacts earlier = new SharedContacts(account, before);
                 boolean isExact = RosterVersions.shared(session).equals(earlier.version());
@@ -140,7 +136,7 @@ final class RosterNotifier {
     }
 
     /** Reports to other features that a session's account has become a subscriber of a shared contact. */
-    void subscribed(ClientSession session, BareJid publisher) {
+    void subscribed(UserSession session, BareJid publisher) {
         BareJid subscriber = session.address().bareJid();
         List<Binding> bindings = directory.bindings(subscriber.toString());
         if (!bindings.isEmpty() && bindings.get(0).session().equals(session.id())) {
@@ -149,7 +145,7 @@ final class RosterNotifier {
     }
 
     /** Pushes the current item of a contact. Runs on the session's event loop. */
-    void pushAgain(ClientSession session, Jid contact) {
+    void pushAgain(UserSession session, Jid contact) {
         BareJid account = session.address().bareJid();
         if (RosterVersions.isInterested(session)) {
             Contact shown = rosters.sharedOf(account)
@@ -158,10 +154,10 @@ final class RosterNotifier {
         }
     }
 
-    private List<ClientSession> sessions(String account) {
-        List<ClientSession> sessions = new ArrayList<>(2);
+    private List<UserSession> sessions(String account) {
+        List<UserSession> sessions = new ArrayList<>(2);
         for (Binding binding : directory.bindings(account)) {
-            if (endpoints.get(binding.session()) instanceof ClientSession session) {
+            if (endpoints.get(binding.session()) instanceof UserSession session) {
                 sessions.add(session);
             }
         }
@@ -198,7 +194,7 @@ final class RosterNotifier {
         return difference;
     }
 
-    private void notifySession(ClientSession session, Difference difference) {
+    private void notifySession(UserSession session, Difference difference) {
         BareJid account = session.address().bareJid();
         Presence last = session.presence();
         boolean isInterested = RosterVersions.isInterested(session);
@@ -232,7 +228,7 @@ final class RosterNotifier {
         }
     }
 
-    private void sendPresence(ClientSession session, Jid contact) {
+    private void sendPresence(UserSession session, Jid contact) {
         Presence current = session.presence();
         if (current != null
                 && !session.isClosed()
@@ -259,7 +255,7 @@ final class RosterNotifier {
      * Makes the account's available sessions send their presence to a contact, if the contact has just become a
      * subscriber and is not a local account. Runs on the event loop of {@code sender}, which has routed the approval.
      */
-    CompletionStage<Void> afterApproval(Endpoint sender, BareJid account, Jid contact) {
+    CompletionStage<Void> afterApproval(ConnectedPeer sender, BareJid account, Jid contact) {
         if (!isAnnouncedAfterApproval(contact) || !isSubscriber(account, contact)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -285,7 +281,7 @@ final class RosterNotifier {
      * carry an intermediate one. A client that misses the last push therefore reconnects with a version that does not
      * match, and receives the whole roster (RFC 6121 2.6.3).
      */
-    private void push(ClientSession session, Difference difference) {
+    private void push(UserSession session, Difference difference) {
         int number = 0;
         for (Element item : difference.items) {
             String id = "push-" + difference.version + (number++ == 0 ? "" : "-" + number);
@@ -296,7 +292,7 @@ final class RosterNotifier {
     }
 
     /** Builds and counts a roster push. */
-    Iq push(ClientSession session, String id, String version, Element item) {
+    Iq push(UserSession session, String id, String version, Element item) {
         meters.push();
         Element query = Element.of("query", RosterFeature.NAMESPACE)
                 .attribute("ver", version)

@@ -18,7 +18,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Handles clients' roster requests (RFC 6121 2.2 to 2.5), with the errors of 2.3.3 and 2.5.3. */
 final class RosterRequestHandler {
@@ -48,9 +48,9 @@ final class RosterRequestHandler {
         return request.iq().from() instanceof FullJid full ? full : null;
     }
 
-    private @Nullable ClientSession session(FullJid jid) {
+    private @Nullable UserSession session(FullJid jid) {
         Binding binding = services.cluster().directory().binding(jid.bareJid().toString(), jid.resource());
-        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
+        return binding != null && services.endpoints().get(binding.session()) instanceof UserSession session
                 ? session
                 : null;
     }
@@ -58,7 +58,7 @@ final class RosterRequestHandler {
     /** Returns the roster (RFC 6121 2.2), or an empty result if the client already has the current version (2.6). */
     void get(IqRequest request) {
         FullJid from = requester(request);
-        ClientSession session = from == null ? null : session(from);
+        UserSession session = from == null ? null : session(from);
         if (from == null || session == null) {
             request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
             return;
@@ -215,9 +215,9 @@ final class RosterRequestHandler {
     }
 
     private void change(
-            IqRequest request, @Nullable BareJid other, RosterStore.Plan plan, Consumer<ClientSession> afterAnswer) {
+            IqRequest request, @Nullable BareJid other, RosterStore.Plan plan, Consumer<UserSession> afterAnswer) {
         FullJid from = requester(request);
-        ClientSession session = from == null ? null : session(from);
+        UserSession session = from == null ? null : session(from);
         if (session == null) {
             request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
             return;

@@ -23,7 +23,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Stores the rosters of all accounts. Each roster is one replicated row, and the row's version serves as the roster
@@ -145,7 +145,7 @@ final class RosterStore {
      * Changes one or two rosters on behalf of a client. Neither the change nor a retry takes effect after the client's
      * session has failed over.
      */
-    CompletionStage<RosterUpdate> change(ClientSession sender, @Nullable BareJid other, Plan plan) {
+    CompletionStage<RosterUpdate> change(UserSession sender, @Nullable BareJid other, Plan plan) {
         return change(sender.address().bareJid(), other, plan, change -> sender.commit(tables, change));
     }
 

@@ -1,7 +1,7 @@
 package org.trestle.feature.roster;
 
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAttribute;
+import org.trestle.xmpp.session.UserSession;
 
 /** Tracks which version of its roster a client has. All methods run on the session's event loop. */
 final class RosterVersions {
@@ -14,21 +14,21 @@ final class RosterVersions {
 
     private RosterVersions() {}
 
-    static String shared(ClientSession session) {
+    static String shared(UserSession session) {
         return session.get(SHARED);
     }
 
-    static void setShared(ClientSession session, String version) {
+    static void setShared(UserSession session, String version) {
         session.set(SHARED, version);
     }
 
     /** Returns the roster version (RFC 6121 2.6) of what the client has been sent. */
-    static String ofClient(ClientSession session) {
+    static String ofClient(UserSession session) {
         return session.get(SessionAttribute.ROSTER_VERSION) + shared(session);
     }
 
     /** Returns whether the client has requested its roster, which makes it an interested resource (RFC 6121 2.2). */
-    static boolean isInterested(ClientSession session) {
+    static boolean isInterested(UserSession session) {
         return session.get(SessionAttribute.ROSTER_VERSION) >= 0;
     }
 
@@ -36,7 +36,7 @@ final class RosterVersions {
      * Records that the client has this roster version, or is being sent the roster pushes that lead to it. Returns
      * false if the client already had the version.
      */
-    static boolean advance(ClientSession session, long version) {
+    static boolean advance(UserSession session, long version) {
         boolean isNewer = session.get(SessionAttribute.ROSTER_VERSION) < version;
         if (isNewer) {
             session.set(SessionAttribute.ROSTER_VERSION, version);

@@ -3,15 +3,15 @@ package org.trestle.feature.roster;
 import java.util.Collections;
 import java.util.Iterator;
 import org.trestle.protocol.jid.BareJid;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PacedOutput;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Brings one client from an earlier state of its shared contacts to the current one, with roster pushes and the presence of
  * the contacts that it gains or loses. Confined to the session's event loop.
  */
 final class SharedContactPusher implements PacedOutput.Source {
-    private final ClientSession session;
+    private final UserSession session;
     private final RosterStore rosters;
     private final RosterNotifier notifier;
 
@@ -25,7 +25,7 @@ final class SharedContactPusher implements PacedOutput.Source {
     private int pushes;
 
     SharedContactPusher(
-            ClientSession session,
+            UserSession session,
             RosterStore rosters,
             RosterNotifier notifier,
             SharedContacts known,

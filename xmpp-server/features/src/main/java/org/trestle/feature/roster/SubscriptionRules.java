@@ -19,16 +19,16 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.policy.LocalDomains;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Broadcasts and probes presence according to the roster, and applies subscription stanzas. A subscription stanza
@@ -78,7 +78,7 @@ final class SubscriptionRules implements PresenceRules {
     }
 
     @Override
-    public void migrated(ClientSession session) {
+    public void migrated(UserSession session) {
         changes.returned(session);
     }
 
@@ -120,7 +120,7 @@ final class SubscriptionRules implements PresenceRules {
      * subscription requests (3.1.2, 3.1.3).
      */
     @Override
-    public void broadcast(ClientSession session, Presence presence, boolean initial, boolean toAccounts) {
+    public void broadcast(UserSession session, Presence presence, boolean initial, boolean toAccounts) {
         BareJid account = session.address().bareJid();
         boolean begins = initial && presence.type() == Presence.Type.AVAILABLE;
         for (Contact contact : rosters.of(account).roster().contacts()) {
@@ -159,7 +159,7 @@ final class SubscriptionRules implements PresenceRules {
      * Probes a contact's presence. If the contact is a local account, a probe goes directly to each resource that the
      * session directory lists as available. No unavailable presence is generated for its other resources.
      */
-    private void probe(ClientSession session, Jid contact) {
+    private void probe(UserSession session, Jid contact) {
         if (!(contact instanceof BareJid account) || !isAccount(contact)) {
             router.route(Presence.of(Presence.Type.PROBE, session.address(), contact), session);
             return;
@@ -174,7 +174,7 @@ final class SubscriptionRules implements PresenceRules {
     }
 
     @Override
-    public void subscription(ClientSession session, Presence sent) {
+    public void subscription(UserSession session, Presence sent) {
         BareJid account = session.address().bareJid();
         Jid to = sent.to();
         if (to == null || to.equals(account)) {
@@ -220,7 +220,7 @@ final class SubscriptionRules implements PresenceRules {
 
     /** Runs {@code onward} on the sender's event loop after the change. The stanza is finished when its result completes. */
     private static void finish(
-            Endpoint sender,
+            ConnectedPeer sender,
             Presence stanza,
             CompletionStage<RosterUpdate> changed,
             Function<RosterUpdate, CompletionStage<Void>> onward) {
@@ -231,7 +231,7 @@ final class SubscriptionRules implements PresenceRules {
         sender.deferAckUntil(finished);
     }
 
-    private static void refuse(ClientSession session, Presence sent, StanzaError stanzaError) {
+    private static void refuse(UserSession session, Presence sent, StanzaError stanzaError) {
         Stanza error = stanzaError.error(sent);
         if (error != null) {
             session.deliver(error.withTo(session.address()), null);
@@ -347,7 +347,7 @@ final class SubscriptionRules implements PresenceRules {
                         answer == null ? List.of() : List.of(Presence.of(answer, account, contact)),
                         null);
             });
-            if (sender instanceof Endpoint endpoint) {
+            if (sender instanceof ConnectedPeer endpoint) {
                 finish(endpoint, presence, changed, draft -> {
                     draft.onward().forEach(stanza -> router.route(stanza, null));
                     Stanza error =

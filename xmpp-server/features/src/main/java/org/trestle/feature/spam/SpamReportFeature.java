@@ -27,7 +27,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Implements XEP-0377: stores the reports that accompany a block request. It also installs the {@link StrangerFilter}. */
 final class SpamReportFeature implements Feature {
@@ -63,7 +63,7 @@ final class SpamReportFeature implements Feature {
     }
 
     private static CompletionStage<?> store(
-            FeatureServices services, ClientSession sender, Element block, Counter received) {
+            FeatureServices services, UserSession sender, Element block, Counter received) {
         Map<Jid, Element> reports = reportsIn(block);
         // Members of an earlier release do not know the table. Until they are upgraded, the request only blocks.
         if (reports.isEmpty() || services.cluster().level() < Cluster.LEVEL_VERIFIED_DATA) {
@@ -140,7 +140,7 @@ final class SpamReportFeature implements Feature {
      * count, so that a reporter cannot attribute other text to it. The text is empty if the archive cannot supply them.
      */
     private static CompletableFuture<String> reportedText(
-            FeatureServices services, ClientSession sender, Jid reported, Element report) {
+            FeatureServices services, UserSession sender, Jid reported, Element report) {
         List<String> ids = report.children().stream()
                 .filter(child -> child.is("stanza-id", "urn:xmpp:sid:0"))
                 .map(child -> Objects.requireNonNullElse(child.attribute("id"), ""))

@@ -20,7 +20,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Applies the {@link StrangerPolicy}. A stranger is a user who is not in the recipient's roster, and to whom the recipient
@@ -107,7 +107,7 @@ final class StrangerFilter implements RouteHooks.Filter {
         boolean opensConversation =
                 visible || (stanza instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE);
         if (opensConversation
-                && source instanceof ClientSession
+                && source instanceof UserSession
                 && from.bare() instanceof BareJid account
                 && needsConsent(to, account)
                 && !isContact(account, to)) {

@@ -11,8 +11,8 @@ import org.trestle.cluster.api.Sites;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.xmpp.endpoint.DeliveryServices;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.Outbox;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
@@ -25,6 +25,7 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.RebindOrderGuard;
 import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Passes archived messages from the thread that applies the Raft log to this node's sessions, and to the session
@@ -40,7 +41,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     private final StanzaBouncer bounces;
     private final FailoverRouting failover;
     private final RouteMeters meters;
-    private final ObjLongConsumer<ClientSession> beforeDelivery;
+    private final ObjLongConsumer<UserSession> beforeDelivery;
     private final ArchivedMessageResendBuffer resendBuffer;
 
     /**
@@ -55,7 +56,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             StanzaBouncer bounces,
             FailoverRouting failover,
             RouteMeters meters,
-            ObjLongConsumer<ClientSession> beforeDelivery) {
+            ObjLongConsumer<UserSession> beforeDelivery) {
         this.cluster = dependencies.cluster();
         this.endpoints = dependencies.endpoints();
         this.delivery = dependencies.delivery();
@@ -134,7 +135,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             session.runLater(() -> bounces.bounce(message, StanzaBouncer.QUEUE_FULL));
             return;
         }
-        delivery.deliverFromLog(session, () -> {
+        session.runInLogOrder(() -> {
             session.congestion().unreserve(charge);
             write(session, message, index, source, sender, copy);
         });
@@ -152,10 +153,11 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
         if (guard != null) {
             guard.deliveredFromLog(message);
         }
-        Endpoint.Delivery result = session.deliverFromLog(message, new LogPosition(index, 0), source, copy, sender);
-        if (result == Endpoint.Delivery.ACCEPTED) {
+        Outbox.Delivery result =
+                session.outbox().deliverFromLog(message, new LogPosition(index, 0), source, copy, sender);
+        if (result == Outbox.Delivery.ACCEPTED) {
             meters.count(RouteOutcome.DELIVERED);
-        } else if (result != Endpoint.Delivery.CLOSED) {
+        } else if (result != Outbox.Delivery.CLOSED) {
             bounces.bounce(message, StanzaBouncer.QUEUE_FULL);
         } else if (session.lifecycle().ownership() != SessionLifecycle.Ownership.MOVED) {
             // The session has ended, so reroute the message. A session that has moved to another node needs no

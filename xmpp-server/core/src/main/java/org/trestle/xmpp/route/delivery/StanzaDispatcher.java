@@ -16,6 +16,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.OutboundQueueLimiter;
+import org.trestle.xmpp.endpoint.Outbox;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
@@ -273,23 +274,25 @@ public final class StanzaDispatcher {
             skipped(endpoint, envelope);
             return;
         }
-        Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
+        Outbox.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
                 ? endpoint.handleProbe(presence, envelope.source())
-                : endpoint.deliver(
-                        stanza,
-                        envelope.source(),
-                        recipient == RecipientSelectionMode.EACH,
-                        senderOf(envelope),
-                        envelope);
-        if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
+                : endpoint.outbox()
+                        .deliver(
+                                stanza,
+                                envelope.source(),
+                                recipient == RecipientSelectionMode.EACH,
+                                senderOf(envelope),
+                                envelope);
+        if (delivery == Outbox.Delivery.REFUSED && wasAvailable) {
             // The unavailable presence did not fit into the recipient's queue. Deliver it without its payload, so that
             // the recipient does not keep showing the sender as available.
-            delivery = endpoint.deliver(
-                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()),
-                    envelope.source(),
-                    true,
-                    null,
-                    envelope);
+            delivery = endpoint.outbox()
+                    .deliver(
+                            Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()),
+                            envelope.source(),
+                            true,
+                            null,
+                            envelope);
         }
         switch (delivery) {
             case ACCEPTED -> {

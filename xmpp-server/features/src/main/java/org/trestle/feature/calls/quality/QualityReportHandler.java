@@ -10,7 +10,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqRequest;
@@ -37,7 +37,7 @@ final class QualityReportHandler implements IqHandler {
         Binding binding = from instanceof FullJid full
                 ? services.cluster().directory().binding(full.bareJid().toString(), full.resource())
                 : null;
-        Endpoint client = binding == null ? null : services.endpoints().get(binding.session());
+        ConnectedPeer client = binding == null ? null : services.endpoints().get(binding.session());
         if (from == null || client == null) {
             request.refuse(StanzaError.of(Condition.FORBIDDEN, "only a client of this server may send this report"));
             return;
@@ -70,7 +70,7 @@ final class QualityReportHandler implements IqHandler {
             return;
         }
         String name = member.name().substring(0, Math.min(member.name().length(), MAX_NAME_CHARS));
-        String address = client.stream().connectionPeer().host();
+        String address = client.connectionPeer().host();
         log.add(
                 new ParticipantQuality.Participant(call.id(), call.space(), call.started(), account, name, address),
                 report);

@@ -3,20 +3,16 @@ package org.trestle.feature.federation.session;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.crypto.Hmac;
-import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
-import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
@@ -28,7 +24,6 @@ final class FederatedStanzaSender extends Endpoint {
     private final Jid address;
     private final InboundStanzaHandler stanzas;
     private final boolean numbered;
-    private final SenderStanzaSequencer.Sender inbound;
 
     /**
      * Creates the endpoint for a remote sender.
@@ -43,14 +38,14 @@ final class FederatedStanzaSender extends Endpoint {
         this.address = address;
         this.numbered = numbered;
         this.stanzas = stanzas;
-        this.inbound = new EndpointStanzaSequencerAdapter(this, this::route, stanzas::pending);
     }
 
     /**
      * Routes a stanza unless the peer will resend it. An earlier stanza may then have failed without an error, and this
      * one would overtake it. In an archive it would also make the earlier one look like a duplicate.
      */
-    private void route(Stanza stanza) {
+    @Override
+    public void handle(Stanza stanza) {
         if (willResend()) {
             stanzas.abortSuperseded();
         } else {
@@ -78,49 +73,26 @@ final class FederatedStanzaSender extends Endpoint {
     }
 
     @Override
-    public int sequenceNumber() {
-        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
-        if (deferred != null) {
-            return deferred.sequenceNumber();
-        }
-        return numbered ? stanzas.sequenceNumber() : 0;
-    }
-
-    @Override
     protected SenderStanzaSequencer order() {
         return stanzas.order();
     }
 
     @Override
-    public String sequenceId() {
-        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
-        if (deferred != null) {
-            return deferred.sequenceId();
-        }
-        return numbered && stanzas.isResumable() ? stanzas.duplicateScope() : id();
+    protected StreamPosition receivedPosition() {
+        return new StreamPosition(
+                numbered && stanzas.isResumable() ? stanzas.duplicateScope() : id(),
+                numbered ? stanzas.sequenceNumber() : 0,
+                stanzas.mayBeResending());
     }
 
     @Override
-    public boolean mayBeResending() {
-        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
-        return deferred == null ? stanzas.mayBeResending() : deferred.mayBeResent();
+    protected void deferReceivedAckUntil(CompletionStage<?> written) {
+        stanzas.deferAckUntil(written);
     }
 
     @Override
-    public void deferAckUntil(CompletionStage<?> written) {
-        if (!order().track(written)) {
-            stanzas.deferAckUntil(written);
-        }
-    }
-
-    @Override
-    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
-        if (willResend()) {
-            return CompletableFuture.failedFuture(
-                    new ClusterUnavailableException("this node no longer serves the stream; nothing was written"));
-        }
-        return tables.awaitOutcome(
-                isResumable() ? tables.commitInEpoch(stanzas.node(), change) : tables.commit(change));
+    protected void limitDeferred(Stanza stanza, CompletionStage<?> handled) {
+        stanzas.pending(stanza, handled);
     }
 
     @Override
@@ -130,7 +102,7 @@ final class FederatedStanzaSender extends Endpoint {
 
     @Override
     public void stanza(Stanza stanza) {
-        order().receive(stanza, inbound);
+        order().receive(stanza, this);
     }
 
     @Override

@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.budget.Principal;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.federation.policy.DomainPair;
 import org.trestle.feature.federation.session.FederationMeters.Event;
 import org.trestle.feature.federation.stream.ContentNamespace;
@@ -200,10 +199,6 @@ final class InboundStanzaHandler {
                 connection.abort("this node has lost its lease");
             }
         });
-    }
-
-    NodeId node() {
-        return services.self().get();
     }
 
     /** Runs {@code task} when the stanzas received so far would survive a failure of this node. */

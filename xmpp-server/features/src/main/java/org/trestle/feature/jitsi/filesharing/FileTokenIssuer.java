@@ -32,7 +32,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Issues the token (JWT) that a client presents to the file server for each upload, download and deletion. The token
@@ -74,7 +74,7 @@ final class FileTokenIssuer implements IqHandler {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "this service is not set up"));
             return;
         }
-        ClientSession session = from == null ? null : meetings.session(from);
+        UserSession session = from == null ? null : meetings.session(from);
         BareJid room = session == null ? null : meetingOf(session, installation);
         Occupant participant =
                 session == null || room == null ? null : meetings.rooms().occupant(room, session.id());
@@ -101,7 +101,7 @@ final class FileTokenIssuer implements IqHandler {
     }
 
     /** Returns the main room of the meeting that the connection's URL names, or else any meeting of the session. */
-    private @Nullable BareJid meetingOf(ClientSession session, JitsiInstallation installation) {
+    private @Nullable BareJid meetingOf(UserSession session, JitsiInstallation installation) {
         BareJid named =
                 installation.meeting(session.query().room(), session.query().prefix());
         BareJid found = null;

@@ -7,7 +7,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Decides which users may use a Jitsi Meet installation that requires tokens. An installation is identified by its
@@ -23,7 +23,7 @@ public record TokenAccessPolicy(FeatureServices services) {
      * domain with a token or a password, or if it is a guest and the operator allows guests. An installation that does
      * not require tokens admits everybody.
      */
-    public boolean admits(String installation, ClientSession session) {
+    public boolean admits(String installation, UserSession session) {
         TokenSettings terms = terms(installation);
         Jid user = session.address();
         if (terms == null || user.domain().equals("guest." + installation)) {
@@ -40,7 +40,7 @@ public record TokenAccessPolicy(FeatureServices services) {
      * them for every domain.
      */
     boolean admits(String installation, Jid user) {
-        ClientSession session = session(user);
+        UserSession session = session(user);
         return session != null
                 ? admits(installation, session)
                 : terms(installation) == null || services.cluster().directory().active(user.domain()) != null;
@@ -62,7 +62,7 @@ public record TokenAccessPolicy(FeatureServices services) {
     /** Returns the claims of the user's token if this installation has verified it, and otherwise null. */
     @Nullable
     TokenClaims claims(String installation, Jid user) {
-        ClientSession session = user.domain().equals(installation) ? session(user) : null;
+        UserSession session = user.domain().equals(installation) ? session(user) : null;
         return session == null ? null : TokenClaims.of(session.query().token());
     }
 
@@ -71,11 +71,11 @@ public record TokenAccessPolicy(FeatureServices services) {
         return TokenSettings.of(services.cluster().tables(), installation);
     }
 
-    private @Nullable ClientSession session(Jid user) {
+    private @Nullable UserSession session(Jid user) {
         Binding binding = user instanceof FullJid full
                 ? services.cluster().directory().binding(full.bareJid().toString(), full.resource())
                 : null;
-        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
+        return binding != null && services.endpoints().get(binding.session()) instanceof UserSession session
                 ? session
                 : null;
     }

@@ -11,7 +11,7 @@ import org.trestle.feature.muc.store.RoomStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 
 /**
@@ -72,7 +72,7 @@ public final class JoinScheduler {
     void schedule(
             BareJid room,
             Stanza request,
-            Endpoint sender,
+            ConnectedPeer sender,
             CompletableFuture<Void> completed,
             Runnable attempt,
             Consumer<RoomException> refuse) {
@@ -109,7 +109,7 @@ public final class JoinScheduler {
 
     private void start(
             BareJid room,
-            Endpoint sender,
+            ConnectedPeer sender,
             CompletableFuture<Void> completed,
             CompletableFuture<Void> released,
             Runnable now,

@@ -10,7 +10,7 @@ import org.trestle.feature.muc.model.RoomException;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * Charges large stanzas to rooms by their size, because every node logs, stores and parses them. A session that exceeds the
@@ -30,7 +30,7 @@ public final class LargeStanzaRateLimiter {
     }
 
     /** Runs on the sender's event loop. */
-    void admit(Stanza stanza, Endpoint sender) throws RoomException {
+    void admit(Stanza stanza, ConnectedPeer sender) throws RoomException {
         int cost = stanza.payload().length - FREE_BYTES;
         if (cost <= 0 || isExempt(sender.principal())) {
             return;

@@ -11,7 +11,7 @@ import org.trestle.feature.muc.model.RoomException;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * Limits the memory of the stanzas to rooms that are queued on this node, either for their commit or behind earlier
@@ -51,7 +51,7 @@ public final class RoomBacklogLimiter {
     }
 
     /** Refuses a stanza that does not fit into the backlog. */
-    void admit(Stanza stanza, Endpoint sender) throws RoomException {
+    void admit(Stanza stanza, ConnectedPeer sender) throws RoomException {
         long weight = weight(stanza);
         long waiting = shares.held(sender.principal());
         if (waiting + weight <= GUARANTEED_SENDER_BYTES || shares.admits(sender.principal(), weight)) {
@@ -78,7 +78,7 @@ public final class RoomBacklogLimiter {
      * Counts a stanza against the backlog limits, and defers its acknowledgement, until {@code done} completes. Runs on
      * the sender's event loop.
      */
-    void track(Stanza stanza, Endpoint sender, CompletionStage<?> done) {
+    void track(Stanza stanza, ConnectedPeer sender, CompletionStage<?> done) {
         sender.deferAckUntil(done);
         long weight = weight(stanza);
         Principal principal = sender.principal();

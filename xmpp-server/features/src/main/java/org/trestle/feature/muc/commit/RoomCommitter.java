@@ -19,7 +19,7 @@ import org.trestle.feature.muc.store.RoomLog;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
@@ -69,19 +69,19 @@ public final class RoomCommitter {
     }
 
     /** Throws if the stanza exceeds its sender's rate, or does not fit into this node's backlog of room requests. */
-    public void admit(Stanza stanza, Endpoint sender) throws RoomException {
+    public void admit(Stanza stanza, ConnectedPeer sender) throws RoomException {
         rate.admit(stanza, sender);
         backlog.admit(stanza, sender);
     }
 
     /** Commits a change. {@code done} runs when it has been applied. The result completes on the sender's event loop, after
      * {@code done} has run or the request was refused. */
-    public CompletionStage<Void> change(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+    public CompletionStage<Void> change(Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done) {
         return start(stanza, sender, decision, done, this::attemptNow);
     }
 
     /** Like {@link #change}, for a request to join a room. The join also waits until {@code joins} lets it start. */
-    public void join(Stanza stanza, Endpoint sender, BareJid room, JoinScheduler joins, Decision decision) {
+    public void join(Stanza stanza, ConnectedPeer sender, BareJid room, JoinScheduler joins, Decision decision) {
         start(
                 stanza,
                 sender,
@@ -102,7 +102,7 @@ public final class RoomCommitter {
      * reachable node has applied the change.
      */
     public CompletionStage<Void> changeForAll(
-            Stanza stanza, Endpoint sender, LiveRoom live, Decision decision, Runnable done) {
+            Stanza stanza, ConnectedPeer sender, LiveRoom live, Decision decision, Runnable done) {
         // A locked room admits only its owners, so there is nobody to wait for.
         FirstAttempt first = live.isLocked() ? this::attemptNow : this::catchUp;
         return start(
@@ -120,11 +120,16 @@ public final class RoomCommitter {
 
     /** A callback that makes the first attempt to compute and commit a change of a room. */
     private interface FirstAttempt {
-        void run(Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed);
+        void run(
+                Stanza stanza,
+                ConnectedPeer sender,
+                Decision decision,
+                Runnable done,
+                CompletableFuture<Void> completed);
     }
 
     private CompletionStage<Void> start(
-            Stanza stanza, Endpoint sender, Decision decision, Runnable done, FirstAttempt submit) {
+            Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done, FirstAttempt submit) {
         CompletableFuture<Void> completed = new CompletableFuture<>();
         backlog.track(stanza, sender, completed);
         Runnable thenComplete = () -> {
@@ -136,7 +141,7 @@ public final class RoomCommitter {
     }
 
     private void attemptNow(
-            Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
+            Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
         attempt(stanza, sender, decision, done, completed, false);
     }
 
@@ -145,7 +150,7 @@ public final class RoomCommitter {
      * on a change that so far only another node has applied, such as the creation of the room.
      */
     private void catchUp(
-            Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
+            Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
         log.catchUp()
                 .whenComplete((caughtUp, failed) ->
                         sender.runLater(() -> attempt(stanza, sender, decision, done, completed, true)));
@@ -154,7 +159,7 @@ public final class RoomCommitter {
     /** @param caughtUp whether this node has caught up with the log since the request arrived */
     private void attempt(
             Stanza stanza,
-            Endpoint sender,
+            ConnectedPeer sender,
             Decision decision,
             Runnable done,
             CompletableFuture<Void> completed,
@@ -185,7 +190,7 @@ public final class RoomCommitter {
     /** Completes on the sender's event loop, with true after a conflict. */
     private CompletionStage<Boolean> attemptOnce(
             Stanza stanza,
-            Endpoint sender,
+            ConnectedPeer sender,
             Decision decision,
             Runnable done,
             CompletableFuture<Void> completed,
@@ -217,7 +222,7 @@ public final class RoomCommitter {
 
     /** Computes and submits the change. Returns null if nothing changes. */
     private @Nullable CompletionStage<Tables.Outcome> write(
-            Endpoint sender, Decision decision, Function<Change, CompletionStage<Tables.Outcome>> submit)
+            ConnectedPeer sender, Decision decision, Function<Change, CompletionStage<Tables.Outcome>> submit)
             throws RoomException {
         try {
             Change change = decision.decide();
@@ -232,7 +237,7 @@ public final class RoomCommitter {
     }
 
     /** Commits a message in one batch with the other messages that arrive at about the same time. */
-    private CompletionStage<Tables.Outcome> commit(Change change, Endpoint sender, boolean largeRoom) {
+    private CompletionStage<Tables.Outcome> commit(Change change, ConnectedPeer sender, boolean largeRoom) {
         return batcher.add(sender.loop(), largeRoom ? CommitBatcher.Kind.LARGE_ROOM : CommitBatcher.Kind.ROOM, () -> {
             try {
                 return log.append(change, sender);
@@ -243,13 +248,14 @@ public final class RoomCommitter {
     }
 
     /** Commits a groupchat message. It does not wait for the sender's previous message. */
-    public CompletionStage<?> commitMessage(Stanza stanza, Endpoint sender, boolean largeRoom, Decision decision) {
+    public CompletionStage<?> commitMessage(Stanza stanza, ConnectedPeer sender, boolean largeRoom, Decision decision) {
         CompletionStage<?> committed = submitMessage(stanza, sender, largeRoom, decision);
         backlog.track(stanza, sender, committed);
         return committed;
     }
 
-    private CompletionStage<?> submitMessage(Stanza stanza, Endpoint sender, boolean largeRoom, Decision decision) {
+    private CompletionStage<?> submitMessage(
+            Stanza stanza, ConnectedPeer sender, boolean largeRoom, Decision decision) {
         CompletionStage<Tables.Outcome> written;
         try {
             written = write(sender, decision, change -> commit(change, sender, largeRoom));
@@ -286,9 +292,9 @@ public final class RoomCommitter {
         return written;
     }
 
-    public void refuse(Stanza stanza, Endpoint sender, RoomException refused) {
+    public void refuse(Stanza stanza, ConnectedPeer sender, RoomException refused) {
         Stanza error = sender.willResend() ? null : refused.errorReply(stanza);
-        if (error != null && sender.deliver(error, null) == Endpoint.Delivery.CLOSED) {
+        if (error != null && !sender.deliver(error, null)) {
             router.route(error, null);
         }
     }

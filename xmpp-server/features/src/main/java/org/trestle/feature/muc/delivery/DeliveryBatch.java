@@ -100,7 +100,7 @@ final class DeliveryBatch implements LogDeliveryQueue.OpenBatch {
             for (Event event : events) {
                 Stanza stanza = addressed(event.to(index), occupant);
                 if (stanza != null && hooks.applyFilters(stanza, null) == null) {
-                    recipient.deliverFromLog(stanza, event.position, event.author);
+                    recipient.outbox().deliverFromLog(stanza, event.position, event.author);
                 }
             }
         } finally {

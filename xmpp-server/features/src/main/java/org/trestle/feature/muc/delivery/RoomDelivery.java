@@ -260,7 +260,7 @@ final class RoomDelivery {
 
     /** Delivers a stanza that only this node knows to one of its endpoints, after the stanzas of earlier events. */
     void sendLocally(Endpoint recipient, Stanza stanza) {
-        delivery.deliverFromLog(recipient, () -> recipient.deliver(stanza, null));
+        recipient.runInLogOrder(() -> recipient.deliver(stanza, null));
     }
 
     private void schedule(EventLoop loop, DeliveryBatch batch, Urgency urgency) {

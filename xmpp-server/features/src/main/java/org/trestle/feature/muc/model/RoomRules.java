@@ -13,7 +13,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * The ways in which the rooms of a service, such as Jitsi meetings, differ from plain XEP-0045. The methods may be
@@ -154,7 +154,7 @@ public interface RoomRules {
     }
 
     /** Handles a message to the service itself. Returns false if the service does not accept it. */
-    default boolean handleServiceMessage(Message message, Endpoint sender) {
+    default boolean handleServiceMessage(Message message, ConnectedPeer sender) {
         return false;
     }
 

@@ -27,7 +27,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 
@@ -89,7 +89,7 @@ final class InviteAndAffiliationMessages {
     static @Nullable StanzaError send(
             StanzaRouter router,
             Stanza request,
-            Endpoint sender,
+            ConnectedPeer sender,
             List<Message> messages,
             Consumer<CompletionStage<?>> commits) {
         StanzaError first = null;
@@ -113,7 +113,7 @@ final class InviteAndAffiliationMessages {
      * guest, a {@code no-store} hint (XEP-0334) is added, so that the message cannot use up the recipient's quota for
      * offline messages.
      */
-    private static Message onBehalfOf(Endpoint sender, Message message) {
+    private static Message onBehalfOf(ConnectedPeer sender, Message message) {
         if (sender.priority() != Priority.ANONYMOUS) {
             return message;
         }

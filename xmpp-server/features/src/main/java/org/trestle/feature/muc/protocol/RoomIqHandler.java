@@ -22,7 +22,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 
 /** Handles IQs to a room service, to a room, and between occupants. */
@@ -57,7 +57,7 @@ final class RoomIqHandler {
         this.router = router;
     }
 
-    void handle(Iq iq, Jid to, Endpoint sender) throws RoomException {
+    void handle(Iq iq, Jid to, ConnectedPeer sender) throws RoomException {
         if (to instanceof FullJid occupant) {
             forward(iq, occupant, sender);
         } else if (iq.isRequest()) {
@@ -72,11 +72,11 @@ final class RoomIqHandler {
         }
     }
 
-    private static void reply(Iq iq, Endpoint sender, Element... content) {
+    private static void reply(Iq iq, ConnectedPeer sender, Element... content) {
         sender.deliver(iq.result(content), null);
     }
 
-    private void handleServiceRequest(Iq iq, Element request, DomainJid to, Endpoint sender) throws RoomException {
+    private void handleServiceRequest(Iq iq, Element request, DomainJid to, ConnectedPeer sender) throws RoomException {
         if (iq.type() == Iq.Type.GET && request.is("query", RoomDiscovery.INFO)) {
             reply(iq, sender, RoomDiscovery.service(store.rules(to.domain()).features(), extensions));
         } else if (iq.type() == Iq.Type.GET && request.is("query", RoomDiscovery.ITEMS)) {
@@ -88,7 +88,7 @@ final class RoomIqHandler {
         }
     }
 
-    private void handleRoomRequest(Iq iq, Element request, LiveRoom live, Endpoint sender) throws RoomException {
+    private void handleRoomRequest(Iq iq, Element request, LiveRoom live, ConnectedPeer sender) throws RoomException {
         Jid requester = RoomStanzaDispatcher.from(iq);
         boolean get = iq.type() == Iq.Type.GET;
         if (get && request.is("query", RoomDiscovery.INFO)) {
@@ -140,7 +140,7 @@ final class RoomIqHandler {
         Change decide(List<Message> outgoing) throws RoomException;
     }
 
-    private void change(Iq iq, Endpoint sender, LiveRoom live, Decision decision) {
+    private void change(Iq iq, ConnectedPeer sender, LiveRoom live, Decision decision) {
         List<Message> outgoing = new ArrayList<>();
         committer.changeForAll(
                 iq,
@@ -172,7 +172,7 @@ final class RoomIqHandler {
     }
 
     /** Forwards an IQ request or reply between two occupants. */
-    private void forward(Iq iq, FullJid to, Endpoint sender) throws RoomException {
+    private void forward(Iq iq, FullJid to, ConnectedPeer sender) throws RoomException {
         LiveRoom live = store.at(to.bareJid());
         Occupant own = live.occupantOf(sender.sessionId());
         boolean isDisco = iq.content().hasChild("query", RoomDiscovery.INFO)

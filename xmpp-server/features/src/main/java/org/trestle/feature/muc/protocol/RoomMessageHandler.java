@@ -30,7 +30,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveRules;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 
@@ -170,7 +170,7 @@ final class RoomMessageHandler {
     }
 
     /** Forwards a private message to an occupant, marked as coming through the room. */
-    void privateMessage(LiveRoom live, Message message, Endpoint from, String nick) throws RoomException {
+    void privateMessage(LiveRoom live, Message message, ConnectedPeer from, String nick) throws RoomException {
         RoomException.when(
                 message.type() == Message.Type.GROUPCHAT,
                 Condition.BAD_REQUEST,

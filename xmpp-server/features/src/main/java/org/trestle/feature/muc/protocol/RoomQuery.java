@@ -31,7 +31,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.store.StoreReader;
 import org.trestle.xmpp.archive.ArchiveResults;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * An IQ request to a room, as a {@link RoomExtension} sees it. Its accessors return the current state of the room. The
@@ -73,10 +73,10 @@ public final class RoomQuery {
     private final RoomCommitter committer;
     private final BareJid room;
     private final Iq iq;
-    private final Endpoint sender;
+    private final ConnectedPeer sender;
     private CompletionStage<Void> changed = CompletableFuture.completedFuture(null);
 
-    RoomQuery(RoomStore store, RoomCommitter committer, BareJid room, Iq iq, Endpoint sender) {
+    RoomQuery(RoomStore store, RoomCommitter committer, BareJid room, Iq iq, ConnectedPeer sender) {
         this.store = store;
         this.committer = committer;
         this.room = room;

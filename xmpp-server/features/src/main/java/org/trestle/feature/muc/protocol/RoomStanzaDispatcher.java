@@ -38,12 +38,12 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.archive.ArchiveRequest;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Dispatches the stanzas that are addressed to a room service, a room or an occupant. Runs on the sender's event loop.
@@ -167,7 +167,7 @@ public final class RoomStanzaDispatcher {
             queries.forwardAccountReply(iq, occupant);
             return;
         }
-        if (!(source instanceof Endpoint sender)) {
+        if (!(source instanceof ConnectedPeer sender)) {
             // A stanza that did not come from a connection is a bounce that this server has generated. An IQ request
             // must be answered, so its error is passed on. Other bounces need no action, because an unreachable
             // occupant is removed when its session ends.
@@ -216,7 +216,7 @@ public final class RoomStanzaDispatcher {
         return timers.now().toEpochMilli();
     }
 
-    private void presence(Presence presence, Jid to, Endpoint sender) throws RoomException {
+    private void presence(Presence presence, Jid to, ConnectedPeer sender) throws RoomException {
         if (presence.type() == Presence.Type.AVAILABLE) {
             RoomException.when(
                     !(to instanceof FullJid), Condition.JID_MALFORMED, "a nickname is required: room@service/nickname");
@@ -236,12 +236,12 @@ public final class RoomStanzaDispatcher {
      * Returns whether the sender has been removed from the room without noticing. Such a client sends ordinary presence
      * updates, which lack the MUC element of a join request (XEP-0045 7.2.1).
      */
-    private boolean missedRemoval(Presence presence, FullJid as, Endpoint sender) {
+    private boolean missedRemoval(Presence presence, FullJid as, ConnectedPeer sender) {
         return store.at(as.bareJid()).hasExpelled(sender.sessionId())
                 && presence.child("x", MucElements.NAMESPACE) == null;
     }
 
-    private void available(Presence presence, FullJid as, Endpoint sender) {
+    private void available(Presence presence, FullJid as, ConnectedPeer sender) {
         LiveRoom live = store.at(as.bareJid());
         boolean isUpdate =
                 live.occupantOf(sender.sessionId()) != null || presence.child("x", MucElements.NAMESPACE) == null;
@@ -259,26 +259,25 @@ public final class RoomStanzaDispatcher {
     }
 
     /** Returns the sequence number of the presence being routed, or 0 if its sender cannot resend it. */
-    private static int presenceNumber(Endpoint sender) {
+    private static int presenceNumber(ConnectedPeer sender) {
         return keepsNumbers(sender) ? sender.sequenceNumber() : 0;
     }
 
     /** Returns whether the sender may resend its stanzas with the same session and sequence numbers. */
-    private static boolean keepsNumbers(Endpoint sender) {
-        return (sender instanceof ClientSession && sender.isResumable()) || isConnector(sender);
+    private static boolean keepsNumbers(ConnectedPeer sender) {
+        return (sender instanceof UserSession && sender.isResumable()) || isConnector(sender);
     }
 
-    private static boolean isConnector(Endpoint sender) {
+    private static boolean isConnector(ConnectedPeer sender) {
         return ConnectorSessions.isSession(sender.sessionId());
     }
 
-    private static boolean hasRecentlyMigrated(Endpoint sender) {
-        return sender instanceof ClientSession session
-                && session.management().inbound().hasRecentlyMigrated();
+    private static boolean hasRecentlyMigrated(ConnectedPeer sender) {
+        return sender instanceof UserSession session && session.hasRecentlyMigrated();
     }
 
     /** Returns whether the sender's previous node has already committed the presence with this sequence number. */
-    private boolean isResentPresence(BareJid room, Endpoint sender, int number) {
+    private boolean isResentPresence(BareJid room, ConnectedPeer sender, int number) {
         return (hasRecentlyMigrated(sender) || isConnector(sender))
                 && (store.at(room).isPresenceCommitted(sender.sessionId(), number)
                         || store.departures().covers(sender.sessionId(), room, number));
@@ -288,14 +287,14 @@ public final class RoomStanzaDispatcher {
      * Returns whether a queued presence must be dropped because its session has ended in the meantime. Processing it
      * would put that session back into the room, or displace a newer session with the same full JID.
      */
-    private static boolean isStale(LiveRoom live, Presence presence, Endpoint sender, boolean isUpdate) {
+    private static boolean isStale(LiveRoom live, Presence presence, ConnectedPeer sender, boolean isUpdate) {
         return sender.isClosed()
                 && live.occupantOf(sender.sessionId()) == null
                 && (isUpdate
                         || live.occupants().stream().anyMatch(each -> each.jid().equals(presence.from())));
     }
 
-    private void leave(Stanza stanza, Jid to, Endpoint sender, byte[] content, List<Integer> codes) {
+    private void leave(Stanza stanza, Jid to, ConnectedPeer sender, byte[] content, List<Integer> codes) {
         if (to.bare() instanceof BareJid room) {
             int number = presenceNumber(sender);
             RoomEventSourceStanza origin = RoomEventSourceStanza.of(stanza, sender.sessionId(), number);
@@ -313,7 +312,7 @@ public final class RoomStanzaDispatcher {
         return store.rules(room.domain()).areMeetings() && MeetingChatEdits.isModeration(message);
     }
 
-    private void message(Message message, Jid to, Endpoint sender) throws RoomException {
+    private void message(Message message, Jid to, ConnectedPeer sender) throws RoomException {
         if (to instanceof BareJid meeting && isModeration(message, meeting)) {
             committer.change(
                     message,
@@ -344,7 +343,7 @@ public final class RoomStanzaDispatcher {
      * ID. The ID stays the same if the client resends the message through another node, and does not reveal the
      * session.
      */
-    private static Message withId(Message message, Endpoint sender) {
+    private static Message withId(Message message, ConnectedPeer sender) {
         if (message.id() != null || message.type() != Message.Type.GROUPCHAT) {
             return message;
         }
@@ -363,7 +362,7 @@ public final class RoomStanzaDispatcher {
                         .anyMatch(each -> errorElement.child(each.elementName(), Namespaces.STANZA_ERRORS) != null);
     }
 
-    private void toRoom(Message message, BareJid room, Endpoint sender) {
+    private void toRoom(Message message, BareJid room, ConnectedPeer sender) {
         Commit commit = message.type() == Message.Type.GROUPCHAT
                 ? groupchat(message, room, sender)
                 : () -> formOrInvitation(message, room, sender);
@@ -389,14 +388,13 @@ public final class RoomStanzaDispatcher {
     }
 
     /** Prepares the commit of a groupchat message, which may be started after the stanza has been routed. */
-    private Commit groupchat(Message message, BareJid room, Endpoint sender) {
+    private Commit groupchat(Message message, BareJid room, ConnectedPeer sender) {
         // After a session has been resumed on this node, a resent message may already have been committed through the
         // previous node.
         boolean mayBeDuplicate = sender.mayBeResending() || hasRecentlyMigrated(sender);
         // Read the sequence number now, because it is available only while this stanza is being routed.
         int number = sender.sequenceNumber();
-        if (sender instanceof ClientSession session
-                && session.management().inbound().wasCommitted(number)) {
+        if (sender instanceof UserSession session && session.wasCommitted(number)) {
             return () -> CompletableFuture.completedFuture(null);
         }
         RoomCommitter.Decision decision = () -> {
@@ -415,7 +413,7 @@ public final class RoomStanzaDispatcher {
                 : committer.commitMessage(message, sender, store.at(room).isLarge(), decision);
     }
 
-    private CompletionStage<?> formOrInvitation(Message message, BareJid room, Endpoint sender) {
+    private CompletionStage<?> formOrInvitation(Message message, BareJid room, ConnectedPeer sender) {
         List<Message> outgoing = new ArrayList<>();
         List<CompletableFuture<?>> archived = new ArrayList<>();
         CompletionStage<Void> changed = committer.change(

@@ -7,7 +7,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.LiveRoom;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * Commits the changes of all rooms to the cluster's Raft log. A room's events are written to a table row so that they
@@ -30,7 +30,7 @@ public final class RaftRoomLog implements RoomLog {
     }
 
     @Override
-    public CompletionStage<Tables.Outcome> append(Change change, Endpoint sender) {
+    public CompletionStage<Tables.Outcome> append(Change change, ConnectedPeer sender) {
         return withFollowUps(change, sender.commit(tables, change));
     }
 

@@ -33,7 +33,7 @@ import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.PrincipalTaskQueue;
 import org.trestle.xmpp.policy.ClusterWideSetting;
@@ -100,7 +100,7 @@ public final class RoomArchive {
 
     /** Runs the reads of a request in the sender's turn, and charges them to the sender. Called on the sender's event loop. */
     public <T> CompletionStage<T> read(
-            Endpoint sender, int requestBytes, Function<StoreReader, CompletionStage<T>> reads) {
+            ConnectedPeer sender, int requestBytes, Function<StoreReader, CompletionStage<T>> reads) {
         StoreRequester requester = new StoreRequester(sender.principal(), sender::isClosed);
         return queries.submit(requester, requestBytes, sender.loop(), () -> store.readFor(requester, reads));
     }

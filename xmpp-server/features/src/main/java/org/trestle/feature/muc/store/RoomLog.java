@@ -7,7 +7,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.LiveRoom;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * Orders and commits the changes of rooms. A change consists of conditional writes to a room's state and the events that its
@@ -29,7 +29,7 @@ public interface RoomLog {
      * Submits a change on behalf of a client or component. The change fails if the sender's session has moved to
      * another node. It could otherwise be applied after stanzas that the sender has since sent through that node.
      */
-    CompletionStage<Tables.Outcome> append(Change change, Endpoint sender);
+    CompletionStage<Tables.Outcome> append(Change change, ConnectedPeer sender);
 
     /** Completes when this node has applied every change that was committed before the call. */
     CompletionStage<?> catchUp();

@@ -26,8 +26,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAttribute;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Learns from the entity capabilities in a resource's presence which PEP nodes it wants notifications for ("+notify"),
@@ -67,7 +67,7 @@ public final class InterestTracker {
      * The sessions whose capabilities are being processed. A session has at most one such task at a time, however often
      * its presence changes.
      */
-    private final Set<ClientSession> busy = ConcurrentHashMap.newKeySet();
+    private final Set<UserSession> busy = ConcurrentHashMap.newKeySet();
 
     /**
      * A cache of the "+notify" node lists of verified entity capabilities, least recently used first. Guarded by
@@ -95,7 +95,7 @@ public final class InterestTracker {
         context.iqResponses(ID_PREFIX, AccessRule.AUTHENTICATED.costing(RequestCost.REPLICATED_WRITE), this::onResult);
         context.route().filter((stanza, source) -> {
             if (source != null
-                    && !(source instanceof ClientSession)
+                    && !(source instanceof UserSession)
                     && (stanza instanceof Presence || stanza.isError())) {
                 onRemoteStanza(stanza);
             }
@@ -132,7 +132,7 @@ public final class InterestTracker {
                 verified.put(key, interests);
             }
         }
-        ClientSession session = scheduler.localSession(from);
+        UserSession session = scheduler.localSession(from);
         if (session != null) {
             session.onLoop(() -> {
                 EntityCapabilities current = capabilities(session);
@@ -151,12 +151,12 @@ public final class InterestTracker {
      * Returns the entity capabilities in a session's presence, or null. Guests and anonymous users always get null,
      * because they have no PEP nodes or contacts to be notified about.
      */
-    private @Nullable EntityCapabilities capabilities(ClientSession session) {
+    private @Nullable EntityCapabilities capabilities(UserSession session) {
         Presence presence = session.presence();
         return presence == null || session.priority() == Priority.ANONYMOUS ? null : EntityCapabilities.of(presence);
     }
 
-    private void onAvailable(ClientSession session) {
+    private void onAvailable(UserSession session) {
         EntityCapabilities capabilities = store.isAvailable() && !session.isClosed() ? capabilities(session) : null;
         if (capabilities == null
                 || session.get(HANDLED)
@@ -181,7 +181,7 @@ public final class InterestTracker {
         return key + " " + interests.length;
     }
 
-    private void publish(ClientSession session, String key, NotificationInterests interests) {
+    private void publish(UserSession session, String key, NotificationInterests interests) {
         byte[] encoded = interests.encode();
         if (!busy.add(session)) {
             return; // A task is already running for this session, and rechecks the capabilities when it ends.

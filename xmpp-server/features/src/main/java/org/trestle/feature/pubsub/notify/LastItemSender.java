@@ -23,7 +23,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Sends the last published items of PEP nodes to resources that have become interested in them (XEP-0163 4.3.4). Thread-safe. */
 final class LastItemSender {
@@ -42,7 +42,7 @@ final class LastItemSender {
      * one after another, so that a large roster floods neither the store nor the session's queue. Runs on the session's
      * event loop.
      */
-    CompletionStage<Void> sendAll(ClientSession session, NotificationInterests interests) {
+    CompletionStage<Void> sendAll(UserSession session, NotificationInterests interests) {
         BareJid account = session.address().bareJid();
         Deque<BareJid> publishers = new ArrayDeque<>(List.of(account));
         for (Jid contact : new LazyPresenceSubscriptions(context, account).publishers()) {
@@ -56,7 +56,7 @@ final class LastItemSender {
     }
 
     private void sendNext(
-            ClientSession session,
+            UserSession session,
             NotificationInterests interests,
             Deque<BareJid> publishers,
             CompletableFuture<Void> done) {

@@ -32,7 +32,7 @@ import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Answers IQ requests by running a transaction on an account's stored pubsub data, and sends the event notifications
@@ -92,7 +92,7 @@ public final class PubSubIqTransactionRunner {
                     "this function is available once all nodes of the cluster have been upgraded"));
             return;
         }
-        ClientSession session = scheduler.localSession(sender(request));
+        UserSession session = scheduler.localSession(sender(request));
         CompletionStage<Optional<Element>> done = scheduler
                 .submit(requester(request), request.iq().footprint(), task)
                 .whenComplete((result, failure) -> {
@@ -116,7 +116,7 @@ public final class PubSubIqTransactionRunner {
     <T> CompletionStage<T> transact(
             IqRequest request, BareJid account, Executor loop, AccountPubSubTransaction.Work<T> work) {
         Supplier<CompletionStage<T>> run = () -> {
-            ClientSession session = scheduler.localSession(sender(request));
+            UserSession session = scheduler.localSession(sender(request));
             return store.run(requester(request), account, session, loop, transaction -> {
                         T result = work.run(transaction);
                         LegacyBookmarks.notifyIfChanged(transaction);
@@ -151,7 +151,7 @@ public final class PubSubIqTransactionRunner {
      * the same ID, so it does not create a duplicate. Must be called while the request is being dispatched.
      */
     String generatedId(IqRequest request) {
-        ClientSession session = scheduler.localSession(sender(request));
+        UserSession session = scheduler.localSession(sender(request));
         int number = session != null && session.loop().inEventLoop() ? session.sequenceNumber() : 0;
         return session == null || number == 0
                 ? UUID.randomUUID().toString()

@@ -12,7 +12,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -64,9 +64,9 @@ public final class PubSubService implements ServiceDomainStanzaHandler {
     @Override
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         Consumer<Stanza> reply = response -> {
-            if (source instanceof Endpoint endpoint) {
+            if (source instanceof ConnectedPeer endpoint) {
                 endpoint.onLoop(() -> {
-                    if (endpoint.deliver(response, null) == Endpoint.Delivery.CLOSED) {
+                    if (!endpoint.deliver(response, null)) {
                         context.router().route(response, null);
                     }
                 });

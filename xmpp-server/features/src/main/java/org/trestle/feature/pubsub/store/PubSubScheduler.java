@@ -12,7 +12,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.PrincipalTaskQueue;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /** Runs the pubsub work that clients and remote entities cause, in the {@link PrincipalTaskQueue} of pubsub. Thread-safe. */
 public final class PubSubScheduler {
@@ -32,13 +32,13 @@ public final class PubSubScheduler {
     }
 
     /** Returns the session with this address if it is on this node. */
-    public @Nullable ClientSession localSession(Jid address) {
-        return services.localSession(address) instanceof ClientSession session ? session : null;
+    public @Nullable UserSession localSession(Jid address) {
+        return services.localSession(address) instanceof UserSession session ? session : null;
     }
 
     /** Returns the requester of a peer's request. A request that only reads is abandoned when its session closes. */
     public StoreRequester requester(Jid peer, boolean onlyReads) {
-        ClientSession session = onlyReads ? localSession(peer) : null;
+        UserSession session = onlyReads ? localSession(peer) : null;
         return session == null
                 ? StoreRequester.of(services.principalOf(peer))
                 : new StoreRequester(session.principal(), session::isClosed);

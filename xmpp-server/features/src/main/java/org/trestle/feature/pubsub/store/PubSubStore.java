@@ -22,7 +22,7 @@ import org.trestle.store.Store;
 import org.trestle.store.StoreReader;
 import org.trestle.store.StoreRequester;
 import org.trestle.store.StoreWrite;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * Runs {@linkplain AccountPubSubTransaction transactions} on the stored pubsub data of accounts. A transaction commits as one
@@ -67,7 +67,7 @@ public final class PubSubStore {
     public <T> CompletionStage<Committed<T>> run(
             StoreRequester requester,
             BareJid account,
-            @Nullable Endpoint sender,
+            @Nullable ConnectedPeer sender,
             Executor executor,
             AccountPubSubTransaction.Work<T> work) {
         // Each attempt discards the records that the previous one has read, so it is charged separately.
@@ -83,14 +83,14 @@ public final class PubSubStore {
 
     /** Runs a transaction for the server itself or for an operator. */
     public <T> CompletionStage<Committed<T>> run(
-            BareJid account, @Nullable Endpoint sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
+            BareJid account, @Nullable ConnectedPeer sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
         return run(StoreRequester.SERVER, account, sender, executor, work);
     }
 
     /** One attempt of a transaction, with its reads. Its steps run one after another. */
     private final class Execution<T> {
         private final BareJid account;
-        private final @Nullable Endpoint sender;
+        private final @Nullable ConnectedPeer sender;
         private final Executor executor;
         private final AccountPubSubTransaction.Work<T> work;
         private final StoreReader reader;
@@ -102,7 +102,7 @@ public final class PubSubStore {
         Execution(
                 StoreReader reader,
                 BareJid account,
-                @Nullable Endpoint sender,
+                @Nullable ConnectedPeer sender,
                 Executor executor,
                 AccountPubSubTransaction.Work<T> work) {
             this.reader = reader;

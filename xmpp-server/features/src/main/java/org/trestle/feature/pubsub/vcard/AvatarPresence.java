@@ -8,7 +8,7 @@ import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Adds the hash of an account's avatar to its available presence (XEP-0398 4). The presence is parsed only if the
@@ -26,7 +26,7 @@ public final class AvatarPresence {
     }
 
     /** Returns the presence with the current hash, unless the client has sent an empty {@code photo} to hide its avatar. */
-    public Presence withHash(ClientSession session, Presence presence) {
+    public Presence withHash(UserSession session, Presence presence) {
         String hash = session.priority() == Priority.ANONYMOUS
                 ? null
                 : index.avatarHash(session.address().bareJid());
@@ -46,7 +46,7 @@ public final class AvatarPresence {
     /** Broadcasts the presence of the account's sessions on this node again, so that contacts learn of the new avatar. */
     public void avatarChanged(String account, @Nullable String oldHash) {
         for (Binding binding : services.cluster().directory().bindings(account)) {
-            if (services.endpoints().get(binding.session()) instanceof ClientSession session) {
+            if (services.endpoints().get(binding.session()) instanceof UserSession session) {
                 session.runLater(() -> session.presenceState().rebroadcast(last -> {
                     boolean isStale = oldHash != null && oldHash.equals(photo(last));
                     return withHash(session, isStale ? withContent(last, withoutUpdate(last)) : last);

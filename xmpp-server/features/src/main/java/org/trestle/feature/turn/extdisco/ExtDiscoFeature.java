@@ -9,7 +9,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Logins;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Offer;
@@ -111,13 +111,11 @@ public final class ExtDiscoFeature implements Feature {
 
     /** Returns the services with the nearest first. A call bridge states its site, which may differ from its node's. */
     private static List<Offer> offers(FeatureContext context, Side side, IqRequest request) {
-        Endpoint session = context.services()
+        ConnectedPeer session = context.services()
                 .localSession(Objects.requireNonNull(request.iq().from()));
         return side.services()
                 .offers(
-                        session == null
-                                ? null
-                                : session.stream().connectionPeer().edge(),
+                        session == null ? null : session.connectionPeer().edge(),
                         Objects.requireNonNullElse(request.element().attribute("site"), ""));
     }
 

@@ -18,7 +18,7 @@ import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -194,7 +194,7 @@ final class ServiceUpdatePusher {
 
     private Set<Jid> connected() {
         Set<Jid> connected = new HashSet<>();
-        for (Endpoint endpoint : context.services().endpoints().all()) {
+        for (ConnectedPeer endpoint : context.services().endpoints().all()) {
             connected.add(endpoint.address());
         }
         return connected;
