@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.deploy.HostileVisitor.Identity;
+import org.trestle.node.Capabilities;
 
 /**
  * Hostile clients, a hostile server and a hostile gateway abuse three nodes with 256 MiB heaps while bystanders use every feature and an operator changes settings.
@@ -406,7 +407,7 @@ final class HostileClientsIT {
     }
 
     private static boolean countsBytes(String sample) {
-        return Stream.of(LimitedResource.values())
+        return Capabilities.budgets().stream()
                 .anyMatch(resource ->
                         resource.unit() == LimitedResource.Unit.BYTES && sample.contains('"' + resource.id() + '"'));
     }

@@ -7,6 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeParts;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.sasl.SaslConnectionProperties;
@@ -16,9 +18,11 @@ import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.connect.RemoteServerDialer;
 import org.trestle.feature.federation.stream.FederationTls;
+import org.trestle.feature.muc.admin.RoomsCapability;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
@@ -82,7 +86,8 @@ public final class SimulatedServer {
                         List.of(), new FederationTls(null, null), dialer, buffers, ProxyProtocol.none()));
         server = XmppServer.open(
                         settings,
-                        List.of(),
+                        Capability.featuresOf(
+                                List.of(XmppFeatureCatalog.STANDARD, RoomsCapability.DECLARATION), new NodeParts()),
                         cluster,
                         store,
                         new AnyPassword(),
@@ -136,7 +141,7 @@ public final class SimulatedServer {
 
     public void acceptServer(Channel channel) {
         channel.config().setAutoRead(false);
-        server.federation()
+        ((Federation) server.federation())
                 .adopt(channel, ConnectionPeer.of(channel))
                 .thenRun(() -> channel.config().setAutoRead(true));
     }

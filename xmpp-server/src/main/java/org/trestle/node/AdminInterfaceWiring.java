@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
@@ -10,6 +11,7 @@ import org.trestle.admin.ssh.SshService;
 import org.trestle.admin.ssh.TabCompletionValueProvider;
 import org.trestle.admin.web.login.AdminAccounts;
 import org.trestle.admin.web.login.AdminAuthenticator;
+import org.trestle.admin.web.login.SingleSignOn;
 import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.feature.calls.admin.CallsCapability;
@@ -17,6 +19,7 @@ import org.trestle.feature.calls.live.ParticipantControl;
 import org.trestle.feature.edge.admin.EdgeService;
 import org.trestle.feature.edge.serve.EdgeTunnelSubsystem;
 import org.trestle.feature.edge.serve.TunnelledClientDispatcher;
+import org.trestle.feature.federation.admin.FederationSharedPortProtocol;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPortProtocol;
@@ -104,7 +107,7 @@ final class AdminInterfaceWiring {
                         node::primaryDomain,
                         services.journal,
                         runtime.timers::now),
-                node.hooks().singleSignOn());
+                node.hooks().parts().findOr(SingleSignOn.class, SingleSignOn.NONE));
         DrainingNodes draining = new DrainingNodes(cluster.tables());
         return new WebService.Dependencies(
                 config,
@@ -152,7 +155,9 @@ final class AdminInterfaceWiring {
                         http.plain(),
                         acmeChallenges(),
                         node.hooks().httpsProtocols(),
-                        node.hooks().serverProtocols()),
+                        Stream.<SharedPortProtocol>ofNullable(
+                                        node.hooks().parts().find(FederationSharedPortProtocol.class))
+                                .toList()),
                 () -> services.service.web() != null
                         && web.serving().getAsBoolean()
                         && web.accepting().getAsBoolean(),

@@ -10,6 +10,8 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.certificates.PkiCommands;
 import org.trestle.admin.ssh.SshCommands;
+import org.trestle.base.budget.Limit;
+import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.bytestreams.SocksCapability;
 import org.trestle.feature.calls.admin.CallsCapability;
@@ -29,6 +31,7 @@ import org.trestle.feature.muc.admin.MucServiceCommands;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
 import org.trestle.feature.muc.admin.RoomCreationCommands;
 import org.trestle.feature.muc.admin.RoomModerationCommands;
+import org.trestle.feature.muc.admin.RoomsCapability;
 import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
 import org.trestle.feature.push.PushCapability;
@@ -79,6 +82,7 @@ import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.server.XmppFeatureCatalog;
 
 /**
  * The one list of a node's capabilities. They start in this order and stop in reverse order, and help shows their
@@ -86,6 +90,9 @@ import org.trestle.runtime.shell.ConsoleException;
  */
 public final class Capabilities {
     static final List<Entry> LIST = List.of(
+            declaration(CoreLimits.DECLARATION),
+            declaration(XmppFeatureCatalog.STANDARD),
+            declaration(RoomsCapability.DECLARATION),
             subsystem(XmppSubsystem::definitions, (node, core) -> core.xmppSubsystem()),
             subsystem(
                     AlarmCommands::definitions,
@@ -258,6 +265,11 @@ public final class Capabilities {
         return new Entry(declaration, installer);
     }
 
+    /** Lists a capability that has no running parts other than its XMPP features. */
+    private static Entry declaration(Capability declaration) {
+        return new Entry(declaration, (node, core) -> {});
+    }
+
     /** Lists a subsystem of the core, which declares nothing but its commands. */
     private static Entry subsystem(
             Supplier<List<? extends CommandDefinition<?, ?>>> commands,
@@ -312,6 +324,16 @@ public final class Capabilities {
         return declarations().stream()
                 .flatMap(capability -> capability.metrics().entrySet().stream())
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    public static List<Limit> limits() {
+        return declarations().stream()
+                .flatMap(capability -> capability.limits().stream())
+                .toList();
+    }
+
+    public static List<LimitedResource> budgets() {
+        return Limit.select(LimitedResource.class, limits());
     }
 
     static List<Capability.AlarmType> alarms() {

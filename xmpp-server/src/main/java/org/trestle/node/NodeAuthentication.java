@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.auth.accounts.ExternalPasswordVerifier;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
@@ -70,7 +71,12 @@ final class NodeAuthentication {
                 cleanup.names(),
                 cluster::level);
         operators = new OperatorAccountStore(cluster.tables(), derivation);
-        passwords = new PasswordStore(accounts, operators, hooks.passwordVerifier());
+        passwords = new PasswordStore(
+                accounts,
+                operators,
+                (jid, password) -> hooks.parts()
+                        .findOr(ExternalPasswordVerifier.class, (anyJid, anyPassword) -> null)
+                        .verify(jid, password));
         callBridges = new ReplicatedCallBridgeStore(cluster.tables(), runtime.random, cleanup.names());
         authorities = LoginMechanisms.authorities(options.xmpp().clients());
         SaslMechanisms core = LoginMechanisms.mechanisms(

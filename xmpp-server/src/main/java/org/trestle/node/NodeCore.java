@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
@@ -123,10 +124,12 @@ final class NodeCore {
         hooks.setUserNames(new UserNameArguments(runtime.settings::domain, access.accounts::exists));
         remote = new AdminInterfaceWiring(options, runtime, access, services, monitoring, context);
 
-        membership = new MemberRemovalGuard(cluster, cluster, runtime.store, hooks::countSoleCopies);
+        membership = new MemberRemovalGuard(
+                cluster, cluster, runtime.store, FileCopies.of(hooks.parts()).soleCopies());
         pkiFiles = new PkiFileResolver(runtime.files, services.changes::current);
         identities = new TlsIdentityArgumentLoader(pkiFiles, CertificateValidator.of(config));
-        store = new StoreCommands(cluster, runtime.store, hooks::countDamagedCopies);
+        store = new StoreCommands(
+                cluster, runtime.store, FileCopies.of(hooks.parts()).damagedCopies()::getAsInt);
         ownFiles = new NodeSettingsAndKeyFiles(config, options.turn().tls(), runtime.files);
         backups = new BackupCreator(
                 cluster,
@@ -237,7 +240,7 @@ final class NodeCore {
                         .map(known -> known.relay().node())
                         .toList(),
                 hooks::siteServices,
-                hooks::countFilesInOneSite);
+                FileCopies.of(hooks.parts()).inOneSite());
         hooks.addAlarms(new SiteAlarms(analyzer, cluster.siteRecovery()));
         hooks.addAlarms(new WitnessAlarms(cluster));
         ClusterConfig timing = options.cluster();

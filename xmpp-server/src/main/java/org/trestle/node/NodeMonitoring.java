@@ -107,7 +107,8 @@ final class NodeMonitoring {
                         PostgresCommands.alarms(config.node().name(), runtime.database),
                         new UnfinishedRestoreAlarms(cluster, timers::now),
                         new DrainAlarms(cluster),
-                        new ResourceBudgetAlarms(config.node().name(), runtime.metrics, timers::nanos),
+                        new ResourceBudgetAlarms(
+                                config.node().name(), Capabilities::budgets, runtime.metrics, timers::nanos),
                         new ConfiguredLimitAlarms(config.node().name(), runtime.metrics, timers::nanos),
                         new BackgroundTaskAlarms(config.node().name(), runtime.metrics)),
                 timers);

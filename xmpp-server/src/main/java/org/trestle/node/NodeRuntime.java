@@ -124,7 +124,8 @@ final class NodeRuntime {
         started.add("cluster", () -> await(cluster.close()));
         NodeAddressUpdater.follow(config.node(), network, cluster);
         started.add("disk stall detection", watchDisks(options, cluster, records));
-        settings = new ClusterWideSettingsStore(cluster.tables());
+        settings = new ClusterWideSettingsStore(
+                cluster.tables(), tables -> Capability.reservedDomains(Capabilities.declarations(), tables));
         store = new ReplicatedStore(records, cluster, timers, metrics).start();
         started.add("store", store);
         database = new PostgresArchiveStorage(store, cluster, timers, metrics);

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.certificates.DomainCertificateRenewer;
 import org.trestle.admin.certificates.NodeCertificates;
@@ -146,7 +147,7 @@ final class XmppAndTurnWiring {
                 options.xmpp(),
                 keys.keys(),
                 access.authorities,
-                edges.relays(relays, externalRelays).withFiles(hooks.fileTransfer()),
+                edges.relays(relays, externalRelays),
                 outsideTraffic.observing(journal),
                 ConnectionResourceBudgets.ofNode(runtime.metrics));
         tickets = new TlsTicketKeys(timers::nanos);
@@ -171,7 +172,7 @@ final class XmppAndTurnWiring {
                 config,
                 listening -> XmppServer.open(
                         xmppSettings.settings(listening).withGate(gate),
-                        Capabilities.declarations(),
+                        Capability.featuresOf(Capabilities.declarations(), hooks.parts()),
                         cluster,
                         runtime.store,
                         access.mechanisms.get(),

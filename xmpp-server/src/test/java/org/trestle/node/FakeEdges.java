@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EdgeStatusReport.Activity;
+import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.edge.admin.AllEdgesStatus;
@@ -78,6 +79,7 @@ final class FakeEdges implements EdgeAdminOperations {
                         certificates,
                         identities,
                         domains,
+                        () -> FederatedDomains.of(cluster.tables(), domains.get(), List.of()),
                         resolver,
                         new SecureRandom(),
                         () -> NOW),

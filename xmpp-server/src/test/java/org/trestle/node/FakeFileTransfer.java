@@ -16,7 +16,6 @@ import org.trestle.feature.upload.UploadService;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** The commands for file transfer of a {@link FakeNode}. A directory takes the place of every bucket. */
 final class FakeFileTransfer {
@@ -40,7 +39,7 @@ final class FakeFileTransfer {
     static SocksCommands socks(Cluster cluster) {
         return new SocksCommands(new SocksProxy(
                 upgraded(cluster),
-                outside -> new FileTransferEndpoints.StreamHost("xmpp1.example.com", 8443),
+                outside -> new SocksProxy.StreamHost("xmpp1.example.com", 8443),
                 new FrozenTimers(),
                 new SimpleMeterRegistry()));
     }

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
@@ -622,7 +623,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     }
 
     ClusterWideSettingsStore settings() {
-        return new ClusterWideSettingsStore(tables);
+        return new ClusterWideSettingsStore(
+                tables, all -> Capability.reservedDomains(Capabilities.declarations(), all));
     }
 
     PkiDirectory files() {

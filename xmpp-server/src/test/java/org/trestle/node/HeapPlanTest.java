@@ -3,16 +3,18 @@ package org.trestle.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.HeapPlan;
 import org.trestle.base.budget.LimitedResource;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.state.StateHeapEstimator;
 
 final class HeapPlanTest {
     private static long sum(HeapPlan plan) {
         return HeapPlan.FIXED_BYTES
-                + Stream.of(LimitedResource.values()).mapToLong(plan::bytes).sum();
+                + Capabilities.budgets().stream()
+                        .mapToLong(resource -> resource.heapBytes(plan))
+                        .sum();
     }
 
     @Test
@@ -26,12 +28,12 @@ final class HeapPlanTest {
         HeapPlan smaller = new HeapPlan(HeapPlan.SMALLEST_HEAP_BYTES);
         for (long heap = HeapPlan.SMALLEST_HEAP_BYTES; heap <= 64L << 30; heap += 16L << 20) {
             HeapPlan plan = new HeapPlan(heap);
-            assertEquals(StateHeapEstimator.stateLimit(heap), plan.bytes(LimitedResource.STATE));
-            long state = plan.bytes(LimitedResource.STATE);
+            assertEquals(StateHeapEstimator.stateLimit(heap), StateBudgets.STATE.heapBytes(plan));
+            long state = StateBudgets.STATE.heapBytes(plan);
             long sum = sum(plan) - state + Math.min(state, heap / 10);
-            for (LimitedResource resource : LimitedResource.values()) {
+            for (LimitedResource resource : Capabilities.budgets()) {
 
-                assertTrue(plan.bytes(resource) >= smaller.bytes(resource), resource + " in " + plan);
+                assertTrue(resource.heapBytes(plan) >= resource.heapBytes(smaller), resource + " in " + plan);
             }
             assertTrue(sum <= heap, sum + " in " + plan);
             smaller = plan;

@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.HeapPlan;
+import org.trestle.base.budget.Limit;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.PrincipalClass;
@@ -91,24 +92,24 @@ final class LimitsPage {
                 .map(mib -> new HeapPlan(mib << 20))
                 .toList();
         page.row("Budget", "Limits", "MiB of a heap of 256 MiB", "512 MiB", "1 GiB", "4 GiB");
-        for (LimitedResource resource : LimitedResource.values()) {
+        for (LimitedResource resource : Capabilities.budgets()) {
             page.row(Stream.concat(
                             Stream.of("`" + resource.id() + "`", resource.description()),
-                            plans.stream().map(plan -> mebibytes(plan.bytes(resource))))
+                            plans.stream().map(plan -> mebibytes(resource.heapBytes(plan))))
                     .toArray(String[]::new));
         }
         page.row(Stream.concat(
                         Stream.of("**Total**", ""),
                         plans.stream()
-                                .map(plan -> mebibytes(Stream.of(LimitedResource.values())
-                                        .mapToLong(plan::bytes)
+                                .map(plan -> mebibytes(Capabilities.budgets().stream()
+                                        .mapToLong(resource -> resource.heapBytes(plan))
                                         .sum())))
                 .toArray(String[]::new));
         page.section("Rates").text("""
                 The table gives the defaults. After a burst, the allowance returns evenly during the refill time.
                 """);
         page.row("Counted", "Burst", "Refill time", "At the limit");
-        for (LimitedRate rate : LimitedRate.values()) {
+        for (LimitedRate rate : Limit.select(LimitedRate.class, Capabilities.limits())) {
             page.row(
                     rate.description(),
                     amount(rate.limit().burst()),

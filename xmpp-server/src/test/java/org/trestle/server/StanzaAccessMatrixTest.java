@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.FederatedNetwork.await;
+import static org.trestle.server.TestCluster.await;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -33,7 +33,6 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.budget.AccessRule;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.PrincipalClass;
 import org.trestle.base.budget.RequestCost;
@@ -240,7 +239,9 @@ final class StanzaAccessMatrixTest {
             for (String payer : principal.payers()) {
                 features.requestCosts()
                         .allowances()
-                        .charge(payer, 120 * LimitedRate.REQUEST_UNITS.limit().burst());
+                        .charge(
+                                payer,
+                                120 * RequestCostLimiter.REQUEST_UNITS.limit().burst());
             }
         }
         String ping = "<iq type='get' id='p' to='" + DOMAIN + "'><ping xmlns='urn:xmpp:ping'/></iq>";

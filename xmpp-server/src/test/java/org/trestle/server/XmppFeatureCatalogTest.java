@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeParts;
 import org.trestle.node.Capabilities;
 import org.trestle.testing.Repository;
 import org.trestle.xmpp.feature.Feature;
@@ -60,7 +62,7 @@ final class XmppFeatureCatalogTest {
     private static List<ImplementedSpecification> implemented() {
         return Stream.concat(
                         XmppFeatureCatalog.ofStreams().stream(),
-                        XmppFeatureCatalog.all(Capabilities.declarations()).stream()
+                        Capability.featuresOf(Capabilities.declarations(), new NodeParts()).stream()
                                 .map(Feature::implemented)
                                 .flatMap(List::stream))
                 .toList();

@@ -63,32 +63,8 @@ public final class TableCatalog {
             Map.entry("of-account.device-passwords", DURABLE_STATE), // A rollback must not undo a revocation.
             Map.entry("of-account.oidc-link", CONFIGURATION),
             Map.entry(".oidc-link-guard", LIVE_STATE),
-            Map.entry("of-account.shared-contacts", CONFIGURATION),
-            Map.entry("of-account.rosters", CONFIGURATION),
-            Map.entry("of-account.blocking", CONFIGURATION),
-            Map.entry("of-account.last-seen", DURABLE_STATE),
-            Map.entry("of-account.offline", DURABLE_STATE),
-            Map.entry("of-account.offline-taker", LIVE_STATE),
-            Map.entry("of-account.archive-preferences", CONFIGURATION),
             Map.entry("archive-senders", LIVE_STATE),
-            Map.entry("of-account.reserved-addresses", LIVE_STATE),
-
-            // Publish-subscribe tables. The DURABLE_STATE tables among them are indexes; the data itself is stored
-            // outside the replicated state, in the record store.
-            Map.entry("pubsub-nodes", DURABLE_STATE),
-            Map.entry("of-account.pubsub-members", DURABLE_STATE),
-            Map.entry("of-account.avatar", DURABLE_STATE),
-            Map.entry("of-account.pubsub-remote", LIVE_STATE),
-            // Room tables. The declared kind applies only to the rows of persistent rooms; all rows of a temporary room
-            // count as LIVE_STATE.
-            Map.entry("room-services", CONFIGURATION),
-            Map.entry("rooms", CONFIGURATION),
-            Map.entry("of-room.names", CONFIGURATION),
-            Map.entry("of-room.ban-reasons", CONFIGURATION),
-            Map.entry("of-room.vcard", CONFIGURATION),
-            Map.entry("of-room.creator", CONFIGURATION),
-            Map.entry("room-events", DURABLE_STATE),
-            Map.entry("room-occupants", LIVE_STATE)));
+            Map.entry("of-account.reserved-addresses", LIVE_STATE)));
 
     private final Map<String, TableKind> kinds;
 

@@ -77,7 +77,7 @@ public interface Tables {
 
     /**
      * Returns the size and limit of one share of the replicated state. A share is the memory quota for one kind of
-     * content, such as {@link LimitedResource#STATE_ROOMS}. The limit is 0 while it is not known.
+     * content, such as {@link StateBudgets#STATE_ROOMS}. The limit is 0 while it is not known.
      */
     default ReplicatedStateMemoryUsage.Part use(LimitedResource share) {
         return new ReplicatedStateMemoryUsage.Part(share.id(), 0, 0);

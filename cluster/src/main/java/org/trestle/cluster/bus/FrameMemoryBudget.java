@@ -7,7 +7,12 @@ import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 
 /** Charges the frames that all event loops keep for all other nodes to one budget of direct memory. Thread-safe. */
-final class FrameMemoryBudget {
+public final class FrameMemoryBudget {
+    public static final LimitedResource BUS_FRAMES = LimitedResource.bytes(
+            "bus-frames",
+            "stanzas in flight to other nodes",
+            "check the network between the nodes, or " + LimitedResource.MORE_HEAP);
+
     /**
      * The heap memory of the objects that describe one frame. It is charged too, because many tiny frames would
      * otherwise exhaust the heap.
@@ -17,7 +22,7 @@ final class FrameMemoryBudget {
     private final ResourceBudget budget;
 
     FrameMemoryBudget(long limit, MeterRegistry registry) {
-        this.budget = new ResourceBudget(LimitedResource.BUS_FRAMES, limit, registry);
+        this.budget = new ResourceBudget(BUS_FRAMES, limit, registry);
     }
 
     /**

@@ -1,10 +1,10 @@
 package org.trestle.cluster.state;
 
 import org.trestle.base.budget.HeapPlan;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateBudgets;
 
 /**
  * Estimates the heap usage of the state and how much state a node can hold. The constants were measured. The state
@@ -30,7 +30,7 @@ public final class StateHeapEstimator {
      */
     public static long stateLimit(long heap) {
         return Math.min(
-                StateLimits.ROWS_BYTES, Math.max(MIN_STATE_BYTES, new HeapPlan(heap).bytes(LimitedResource.STATE)));
+                StateLimits.ROWS_BYTES, Math.max(MIN_STATE_BYTES, StateBudgets.STATE.heapBytes(new HeapPlan(heap))));
     }
 
     /** Like {@link #stateLimit(long)}. A witness has no clients, so it keeps only half as much for its base usage. */

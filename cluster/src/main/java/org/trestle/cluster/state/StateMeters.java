@@ -2,11 +2,12 @@ package org.trestle.cluster.state;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.cluster.api.StateBudgets;
 
 /**
  * Publishes the size and limit of the replicated state and of each {@link StateQuotaCategory} as a budget, which gives them
@@ -25,11 +26,11 @@ public final class StateMeters {
         state.commitLatency().publish(registry);
         ReplicatedStateMemoryBudget budget = state.budget();
         ResourceBudget.observe(
-                LimitedResource.STATE,
+                StateBudgets.STATE,
                 () -> budget.use().bytes(),
                 () -> budget.use().limit(),
                 registry);
-        Map<LimitedResource, Counter> refusals = new EnumMap<>(LimitedResource.class);
+        Map<LimitedResource, Counter> refusals = new HashMap<>();
         for (StateQuotaCategory share : StateQuotaCategory.values()) {
             LimitedResource resource = share.resource;
             refusals.put(

@@ -2,6 +2,7 @@ package org.trestle.cluster.state;
 
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.StateBudgets;
 
 /**
  * A kind of content in the replicated state, with its quota (share) of the state's memory limit. As the state fills up,
@@ -10,32 +11,32 @@ import org.trestle.cluster.api.LatestStoreWritePosition;
  */
 enum StateQuotaCategory {
     MESSAGES(
-            LimitedResource.STATE_MESSAGES,
+            StateBudgets.STATE_MESSAGES,
             "offline messages",
             50,
             75,
             0,
             "they are deleted when their recipients log in"),
     BELONGINGS(
-            LimitedResource.STATE_ACCOUNT_DATA,
+            StateBudgets.STATE_ACCOUNT_DATA,
             "rosters, block lists and other account data",
             50,
             80,
             0,
             "\"xmpp user del\" removes a user and all their data"),
     SESSIONS(
-            LimitedResource.STATE_SESSIONS,
+            StateBudgets.STATE_SESSIONS,
             "sessions of users and components",
             50,
             90,
             0,
             "space is freed when sessions end"),
-    ACCOUNTS(LimitedResource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
-    SETTINGS(LimitedResource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
+    ACCOUNTS(StateBudgets.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
+    SETTINGS(StateBudgets.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
     /**
      * The quota for rooms. It exists from feature level 5 on; at lower levels, rooms are charged to {@link #SETTINGS}.
      */
-    ROOMS(LimitedResource.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
+    ROOMS(StateBudgets.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
 
     private static final String OF_ACCOUNT = "of-account.";
     private static final String OF_ROOM = "of-room.";

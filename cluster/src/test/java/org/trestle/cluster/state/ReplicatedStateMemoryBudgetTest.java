@@ -16,6 +16,7 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
 /** The state does not grow beyond its members' memory limit, and admits every change that shrinks it. */
@@ -99,7 +100,7 @@ final class ReplicatedStateMemoryBudgetTest {
         for (String table : List.of("rooms", "room-events", "of-room.polls")) {
             assertEquals(Status.FULL, put(table, "room", BIG).status(), table);
         }
-        assertEquals(Set.of(LimitedResource.STATE_ROOMS), Set.copyOf(refusals));
+        assertEquals(Set.of(StateBudgets.STATE_ROOMS), Set.copyOf(refusals));
         assertEquals(Status.APPLIED, put("callbridges", "cb1", BIG).status());
         assertEquals(469, fill("users", "u%s"), "as many as without rooms");
     }
@@ -109,8 +110,7 @@ final class ReplicatedStateMemoryBudgetTest {
         recordLimit(A, 1 << 30);
         recordLimit(B, 1 << 30);
 
-        assertEquals(
-                310, machine.state.budget().use(LimitedResource.STATE_ROOMS).limit() >> 20);
+        assertEquals(310, machine.state.budget().use(StateBudgets.STATE_ROOMS).limit() >> 20);
     }
 
     @Test
@@ -172,8 +172,8 @@ final class ReplicatedStateMemoryBudgetTest {
             put("users", "u" + i, BIG);
         }
 
-        assertFalse(machine.state.budget().admits(LimitedResource.STATE_ACCOUNTS, Priority.ANONYMOUS));
-        assertTrue(machine.state.budget().admits(LimitedResource.STATE_ACCOUNTS, Priority.ACCOUNT));
+        assertFalse(machine.state.budget().admits(StateBudgets.STATE_ACCOUNTS, Priority.ANONYMOUS));
+        assertTrue(machine.state.budget().admits(StateBudgets.STATE_ACCOUNTS, Priority.ACCOUNT));
     }
 
     @Test

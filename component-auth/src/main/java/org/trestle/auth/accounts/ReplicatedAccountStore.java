@@ -20,7 +20,6 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
@@ -29,6 +28,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 
@@ -113,7 +113,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     public CompletionStage<Account> addGuest(String jid, String password, Instant expiry) {
         // Admit guests at the lowest priority. Anybody who knows a call ID can obtain guest accounts, so they must not
         // use up the space for the accounts that operators add.
-        if (!tables.admits(LimitedResource.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
+        if (!tables.admits(StateBudgets.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
             return CompletableFuture.failedFuture(new StateFullException(
                     "the server has no memory left for guests; try again when some of them have expired"));
         }

@@ -1,17 +1,30 @@
 package org.trestle.auth.attempts;
 
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 
 /**
  * Rate-limits anonymous logins on one node. They require no password, yet each one is written to the log of every node.
  * Thread-safe.
  */
 public final class AnonymousLoginLimiter {
+    public static final LimitedRate ANONYMOUS_LOGINS_PER_NETWORK = new LimitedRate(
+            "anonymous-logins-per-network",
+            RateLimit.oneEvery(Duration.ofMillis(50), 2000),
+            "Anonymous logins per network",
+            "The login is refused.");
+    public static final LimitedRate ANONYMOUS_LOGINS = new LimitedRate(
+            "anonymous-logins",
+            RateLimit.oneEvery(Duration.ofMillis(5), 5000),
+            "Anonymous logins per node. The clients of one edge may use half.",
+            "The login is refused.");
+
     private static final String NODE_KEY = "";
     private final KeyedRateLimiter addresses;
     private final KeyedRateLimiter all;
@@ -27,8 +40,7 @@ public final class AnonymousLoginLimiter {
      */
     public record Limits(LoginFailureRateLimit perAddress, LoginFailureRateLimit perNode) {
         public static final Limits DEFAULT = new Limits(
-                LoginFailureRateLimit.of(LimitedRate.ANONYMOUS_LOGINS_PER_NETWORK),
-                LoginFailureRateLimit.of(LimitedRate.ANONYMOUS_LOGINS));
+                LoginFailureRateLimit.of(ANONYMOUS_LOGINS_PER_NETWORK), LoginFailureRateLimit.of(ANONYMOUS_LOGINS));
     }
 
     /** Creates a limiter. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */

@@ -1,6 +1,8 @@
 package org.trestle.auth.attempts;
 
+import java.time.Duration;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 
 /**
  * The rate limits for failed logins on one node.
@@ -18,11 +20,26 @@ public record AttemptLimits(
         LoginFailureRateLimit perAccountAndAddress,
         LoginFailureRateLimit perAccount,
         int remembered) {
+    public static final LimitedRate FAILED_LOGINS_PER_NETWORK = new LimitedRate(
+            "failed-logins-per-network",
+            RateLimit.oneEvery(Duration.ofSeconds(10), 50),
+            "Failed logins per network. All networks behind one edge together may have 100 times as many.",
+            "The login is refused with a temporary error.");
+    public static final LimitedRate FAILED_LOGINS_PER_PAIR = new LimitedRate(
+            "failed-logins-per-pair",
+            RateLimit.oneEvery(Duration.ofMinutes(1), 10),
+            "Failed logins for one account from one network",
+            "The login is refused with a temporary error.");
+    public static final LimitedRate FAILED_LOGINS_PER_ACCOUNT = new LimitedRate(
+            "failed-logins-per-account",
+            RateLimit.oneEvery(Duration.ofMinutes(1), 100),
+            "Failed logins per account",
+            "Each network may fail only once for this account.");
 
     public static final AttemptLimits DEFAULT = new AttemptLimits(
-            LoginFailureRateLimit.of(LimitedRate.FAILED_LOGINS_PER_NETWORK),
-            LoginFailureRateLimit.of(LimitedRate.FAILED_LOGINS_PER_PAIR),
-            LoginFailureRateLimit.of(LimitedRate.FAILED_LOGINS_PER_ACCOUNT),
+            LoginFailureRateLimit.of(FAILED_LOGINS_PER_NETWORK),
+            LoginFailureRateLimit.of(FAILED_LOGINS_PER_PAIR),
+            LoginFailureRateLimit.of(FAILED_LOGINS_PER_ACCOUNT),
             50_000);
 
     public AttemptLimits {

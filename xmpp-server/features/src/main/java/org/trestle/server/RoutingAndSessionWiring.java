@@ -9,7 +9,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.sasl.SaslMechanisms;
@@ -20,8 +19,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.feature.calls.live.GuestAdmissionStore;
-import org.trestle.feature.federation.Federation;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
@@ -36,6 +33,7 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.FederationService;
 import org.trestle.xmpp.endpoint.PendingUnbinds;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.endpoint.SessionMeters;
@@ -46,6 +44,7 @@ import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -81,7 +80,7 @@ final class RoutingAndSessionWiring {
      * @param domains the configured domains, in addition to those in the replicated state
      * @param services the external services (XEP-0215)
      * @param logins the listener for logins
-     * @param capabilities the capabilities whose features are installed after those of the core
+     * @param features the features, in the order in which they are installed
      */
     record Dependencies(
             Cluster cluster,
@@ -96,36 +95,7 @@ final class RoutingAndSessionWiring {
             MeterRegistry registry,
             ExtDiscoServiceProvider services,
             LoginListener logins,
-            List<Capability> capabilities) {
-
-        /** Creates dependencies without external services (XEP-0215), a login listener or capabilities. */
-        Dependencies(
-                Cluster cluster,
-                Store store,
-                SaslMechanisms mechanisms,
-                Accounts accounts,
-                CallBridges callBridges,
-                Supplier<? extends Collection<String>> domains,
-                SessionLimits limits,
-                FeatureContext.Product product,
-                Timers timers,
-                MeterRegistry registry) {
-            this(
-                    cluster,
-                    store,
-                    mechanisms,
-                    accounts,
-                    callBridges,
-                    domains,
-                    limits,
-                    product,
-                    timers,
-                    registry,
-                    ExtDiscoServiceProvider.NONE,
-                    LoginListener.NONE,
-                    List.of());
-        }
-    }
+            List<Feature> features) {}
 
     private final Timers timers;
     private final Cluster cluster;
@@ -191,19 +161,14 @@ final class RoutingAndSessionWiring {
                 dependencies.registry());
 
         features = new FeatureDispatcher(
-                XmppFeatureCatalog.all(dependencies.capabilities()),
-                services,
-                hooks,
-                new DeferredRouter(),
-                connected,
-                dependencies.product());
+                dependencies.features(), services, hooks, new DeferredRouter(), connected, dependencies.product());
         JidPriorityClassifier priorities = new JidPriorityClassifier(
                 dependencies.accounts(),
                 domains,
                 names::isComponent,
                 names::isGateway,
                 features::isInfrastructure,
-                new GuestAdmissionStore(services.cluster().tables())::spaceOf);
+                features::groupOfGuest);
         memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, priorities, dependencies.registry());
         router = new Router(
                 new RouterDependencies(
@@ -398,8 +363,8 @@ final class RoutingAndSessionWiring {
      * Returns the parts of this server that federation uses. Federation is refused for the domains that are reserved
      * for Jitsi Meet's accounts.
      */
-    Federation.Host federationHost(MeterRegistry registry) {
-        return new Federation.Host(
+    FederationService.Host federationHost(MeterRegistry registry) {
+        return new FederationService.Host(
                 cluster,
                 endpoints,
                 context,

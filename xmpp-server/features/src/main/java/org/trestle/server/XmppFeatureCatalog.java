@@ -1,6 +1,9 @@
 package org.trestle.server;
 
-import java.util.ArrayList;
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.feature.adhoc.AdHocFeature;
@@ -14,64 +17,57 @@ import org.trestle.feature.disco.DiscoFeature;
 import org.trestle.feature.hostmeta.HostMetaFeature;
 import org.trestle.feature.last.LastActivityFeature;
 import org.trestle.feature.mam.AccountArchiveFeature;
-import org.trestle.feature.muc.MucFeature;
-import org.trestle.feature.muc.archive.ArchiveFeature;
-import org.trestle.feature.muc.invitation.InvitationFeature;
-import org.trestle.feature.muc.moderation.ModerationFeature;
-import org.trestle.feature.muc.selfping.SelfPingFeature;
-import org.trestle.feature.muc.vcard.VCardFeature;
 import org.trestle.feature.offline.OfflineFeature;
+import org.trestle.feature.offline.OfflineStore;
 import org.trestle.feature.ping.PingFeature;
 import org.trestle.feature.pubsub.PubSubFeature;
+import org.trestle.feature.pubsub.store.PubSubScheduler;
 import org.trestle.feature.roster.RosterFeature;
 import org.trestle.feature.stanzaid.StanzaIdFeature;
 import org.trestle.feature.time.TimeFeature;
 import org.trestle.feature.turn.extdisco.ExtDiscoFeature;
 import org.trestle.feature.version.VersionFeature;
-import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 
-/** The features that every XMPP server has. A feature with commands, options or tables belongs to a {@link Capability}. */
+/** The features that every XMPP server has. A feature with commands or options has a {@link Capability} of its own. */
 public final class XmppFeatureCatalog {
 
+    public static final Capability STANDARD = Capability.builder()
+            .feature(PingFeature::new)
+            .feature(RosterFeature::new)
+            .feature(CarbonsFeature::new)
+            .feature(BlockingFeature::new)
+            .feature(StanzaIdFeature::new)
+            .feature(OfflineFeature::new)
+            .feature(AccountArchiveFeature::new)
+            .feature(CsiFeature::new)
+            .feature(Bind2Feature::new)
+            .feature(DiscoFeature::new)
+            .feature(PubSubFeature::new)
+            .feature(ExtDiscoFeature::new)
+            .feature(VersionFeature::new)
+            .feature(CapsFeature::new)
+            .feature(TimeFeature::new)
+            .feature(LastActivityFeature::new)
+            .feature(AdHocFeature::new)
+            .feature(AdminFeature::new)
+            .feature(HostMetaFeature::new)
+            .table("of-account.shared-contacts", CONFIGURATION)
+            .table("of-account.rosters", CONFIGURATION)
+            .table("of-account.blocking", CONFIGURATION)
+            .table("of-account.last-seen", DURABLE_STATE)
+            .table("of-account.offline", DURABLE_STATE)
+            .table("of-account.offline-taker", LIVE_STATE)
+            .table("of-account.archive-preferences", CONFIGURATION)
+            // The DURABLE_STATE tables of publish-subscribe are indexes; the data itself is in the store.
+            .table("pubsub-nodes", DURABLE_STATE)
+            .table("of-account.pubsub-members", DURABLE_STATE)
+            .table("of-account.avatar", DURABLE_STATE)
+            .table("of-account.pubsub-remote", LIVE_STATE)
+            .limits(() -> List.of(OfflineStore.OFFLINE_ANONYMOUS, PubSubScheduler.PUBSUB_REQUESTS))
+            .build();
+
     private XmppFeatureCatalog() {}
-
-    /** Returns the features of the core and then those of the capabilities, in the order in which they are installed. */
-    public static List<Feature> all(List<Capability> capabilities) {
-        List<Feature> all = new ArrayList<>(core());
-        capabilities.forEach(capability -> capability.addFeatures(all));
-        return all;
-    }
-
-    private static List<Feature> core() {
-        MucFeature rooms = new MucFeature();
-        return List.of(
-                new PingFeature(), //
-                new RosterFeature(),
-                new CarbonsFeature(),
-                new BlockingFeature(),
-                new StanzaIdFeature(),
-                new OfflineFeature(),
-                new AccountArchiveFeature(),
-                new CsiFeature(),
-                new Bind2Feature(),
-                new DiscoFeature(),
-                new PubSubFeature(),
-                new ExtDiscoFeature(),
-                new VersionFeature(),
-                new CapsFeature(),
-                new TimeFeature(),
-                new LastActivityFeature(),
-                new AdHocFeature(),
-                new AdminFeature(),
-                new HostMetaFeature(),
-                rooms,
-                new SelfPingFeature(rooms),
-                new InvitationFeature(rooms),
-                new VCardFeature(rooms),
-                new ArchiveFeature(rooms),
-                new ModerationFeature(rooms));
-    }
 
     /** Returns the specifications that are implemented without a feature, mostly in the stream layer. */
     public static List<ImplementedSpecification> ofStreams() {

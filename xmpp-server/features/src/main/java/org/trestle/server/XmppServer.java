@@ -18,7 +18,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.sasl.SaslMechanisms;
@@ -27,15 +26,14 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.feature.federation.Federation;
-import org.trestle.feature.muc.MucFeature;
-import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.endpoint.FederationService;
+import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.stream.StreamError;
@@ -70,7 +68,7 @@ public final class XmppServer {
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
     private final StreamMeters streams;
     private final ConnectionAcceptanceSwitch gate;
-    private final @Nullable Federation federation;
+    private final @Nullable FederationService federation;
     private final ListenerRegistration serving;
 
     private XmppServer(RoutingAndSessionWiring.Dependencies dependencies, XmppSettings settings, EventLoopGroup loops) {
@@ -102,7 +100,7 @@ public final class XmppServer {
         this.serving = cluster.onServing(this::serving);
         this.federation = settings.federation() == null
                 ? null
-                : new Federation(core.federationHost(registry), settings.federation(), loops);
+                : settings.federation().create(core.federationHost(registry), loops);
         if (federation != null) {
             federation.start();
         }
@@ -111,6 +109,7 @@ public final class XmppServer {
     /**
      * Builds the server and opens its ports.
      *
+     * @param features new instances, in the order in which they are installed
      * @param loops the event loops for streams; see {@link org.trestle.net.NettyTransportSelector#group}
      * @param timers runs the periodic tasks, and must not block
      * @return fails with an {@link IOException} worded for the operator if a port cannot be opened; no port stays open
@@ -118,7 +117,7 @@ public final class XmppServer {
      */
     public static CompletionStage<XmppServer> open(
             XmppSettings settings,
-            List<Capability> capabilities,
+            List<Feature> features,
             Cluster cluster,
             Store store,
             SaslMechanisms mechanisms,
@@ -141,7 +140,7 @@ public final class XmppServer {
                         registry,
                         settings.services(),
                         settings.logins(),
-                        capabilities),
+                        features),
                 settings,
                 loops);
         CompletableFuture<XmppServer> opened = new CompletableFuture<>();
@@ -260,12 +259,13 @@ public final class XmppServer {
     }
 
     /** Returns the server-to-server service, or null if the settings have none. */
-    public @Nullable Federation federation() {
+    public @Nullable FederationService federation() {
         return federation;
     }
 
-    public RoomOperatorActions rooms() {
-        return core.features().installed(MucFeature.class).operatorActions();
+    /** Returns the installed feature of this type. */
+    public <F extends Feature> F feature(Class<F> type) {
+        return core.features().installed(type);
     }
 
     /** Returns the handler of WebSocket and BOSH clients. */

@@ -6,8 +6,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.feature.federation.FederationSettings;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.xmpp.endpoint.FederationService;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
@@ -40,7 +40,7 @@ public record XmppSettings(
         ExtDiscoServiceProvider services,
         LoginListener logins,
         String version,
-        @Nullable FederationSettings federation) {
+        FederationService.@Nullable Factory federation) {
 
     /** Creates settings without external services, a login listener or federation. */
     public XmppSettings(
@@ -95,7 +95,7 @@ public record XmppSettings(
                 federation);
     }
 
-    public XmppSettings withFederation(FederationSettings other) {
+    public XmppSettings withFederation(FederationService.Factory other) {
         return new XmppSettings(
                 clients,
                 components,

@@ -19,7 +19,7 @@ final class ApprovalRaceTest extends ArchiveFixture {
         cluster.settleAll();
         cluster.log().stall(node.id);
         gateway.send(Presence.of(Presence.Type.SUBSCRIBE, contact, alice.jid.bare()));
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the request is submitted", () -> cluster.log().held(node.id) == 1);
         CompletableFuture<Void> approved = new CompletableFuture<>();
         gateway.loop.execute(approved::join);
@@ -28,7 +28,7 @@ final class ApprovalRaceTest extends ArchiveFixture {
             alice.expectPresence(Presence.Type.SUBSCRIBE, contact);
             int entries = cluster.log().size();
             alice.send(Presence.of(Presence.Type.SUBSCRIBED, null, contact));
-            FederatedNetwork.awaitCondition(
+            TestCluster.awaitCondition(
                     "the approval is committed", () -> cluster.log().size() > entries);
         } finally {
             approved.complete(null);

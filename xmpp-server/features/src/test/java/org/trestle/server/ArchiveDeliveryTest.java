@@ -8,6 +8,7 @@ import static org.trestle.server.RoomFixture.assertHas;
 import static org.trestle.server.RoomFixture.enters;
 import static org.trestle.server.RoomFixture.reads;
 import static org.trestle.server.RoomFixture.sends;
+import static org.trestle.server.TestCluster.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -193,7 +194,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         NodeId sending = cluster.node(0).id;
         cluster.log().stall(sending);
         alice.chat(bob.jid, body);
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the message is submitted", () -> cluster.log().held(sending) > 0);
         cluster.log().failHeld(sending);
     }
@@ -360,14 +361,13 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         NodeId sending = cluster.node(0).id;
         cluster.log().stall(sending);
         alice.chat(bob.jid, "late");
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the message is submitted", () -> cluster.log().held(sending) > 0);
         bobLeaves();
         Runnable apply = cluster.log().commitBeforeSubmitterApplies(sending);
         cluster.log().stall(sending);
         apply.run();
-        FederatedNetwork.awaitCondition(
-                "the copy is submitted", () -> cluster.log().held(sending) > 0);
+        TestCluster.awaitCondition("the copy is submitted", () -> cluster.log().held(sending) > 0);
         return sending;
     }
 

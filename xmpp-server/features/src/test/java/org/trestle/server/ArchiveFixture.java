@@ -7,10 +7,9 @@ import static org.trestle.server.RoomFixture.bodies;
 import static org.trestle.server.RoomFixture.last;
 import static org.trestle.server.RoomFixture.page;
 import static org.trestle.server.RoomFixture.sends;
+import static org.trestle.server.TestCluster.await;
 
 import java.util.List;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,10 +34,6 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
         await(cluster.node(0).accounts.add(BOB, "a password that is good", false));
         alice.available(0);
         bob.available(0);
-    }
-
-    static <T> T await(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Connects another available device, and discards the presence that the account's devices exchange. */

@@ -12,7 +12,6 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
@@ -21,6 +20,7 @@ import org.trestle.feature.calls.quality.CallQualityLog;
 import org.trestle.feature.calls.quality.MediaTransport;
 import org.trestle.feature.calls.quality.ParticipantQuality;
 import org.trestle.feature.calls.quality.QualityReport;
+import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
@@ -138,7 +138,7 @@ final class CallQualityReportTest {
     @Test
     void reportsAreRateLimited() throws Exception {
         String valid = "call='CALL' transport='direct' received='1'";
-        long burst = LimitedRate.CALL_QUALITY_REPORTS.limit().burst();
+        long burst = QualityReportHandler.CALL_QUALITY_REPORTS.limit().burst();
         for (int i = 0; i < burst; i++) {
             assertEquals("stored", report(bob, valid));
         }

@@ -53,7 +53,7 @@ final class ComponentHandshakeFuzzTest {
                 "1.2.3");
         server = XmppServer.open(
                         settings,
-                        TestCapabilities.ALL,
+                        TestFeatures.DEFAULT.create(),
                         node,
                         node.store,
                         new NoMechanisms(),

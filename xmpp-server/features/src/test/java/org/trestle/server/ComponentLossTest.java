@@ -142,7 +142,7 @@ final class ComponentLossTest {
 
         expect(cluster.node(1).component("cb1"), 1, 1);
         pass(2);
-        assertEquals(1, ArchiveFixture.await(acknowledged));
+        assertEquals(1, TestCluster.await(acknowledged));
     }
 
     @Test
@@ -179,7 +179,7 @@ final class ComponentLossTest {
         cluster.log().release(cluster.node(node).id);
         expect(cluster.node(1).component("cb1"), 2, 2);
         pass(2);
-        assertEquals(2, ArchiveFixture.await(alice.safe()));
+        assertEquals(2, TestCluster.await(alice.safe()));
     }
 
     @Test
@@ -205,7 +205,7 @@ final class ComponentLossTest {
         cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 1);
         pass(8);
-        assertEquals(1, ArchiveFixture.await(alice.safe()));
+        assertEquals(1, TestCluster.await(alice.safe()));
     }
 
     /** The bridge notices the failure first, and reconnects before the node is declared lost. */

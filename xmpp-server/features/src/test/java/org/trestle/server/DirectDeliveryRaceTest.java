@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.trestle.server.TestCluster.await;
 
 import io.netty.channel.EventLoop;
 import java.util.List;
@@ -83,8 +84,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         cluster.log().lag(previous.id, true);
         cluster.log().stall(current.id);
         CompletableFuture<ResumeResult> result = bob.resuming(current, fresh, recipient, 0);
-        FederatedNetwork.awaitCondition(
-                "the move is submitted", () -> cluster.log().held(current.id) == 1);
+        TestCluster.awaitCondition("the move is submitted", () -> cluster.log().held(current.id) == 1);
         CompletableFuture<Void> busy = new CompletableFuture<>();
         loop.execute(busy::join);
         try {

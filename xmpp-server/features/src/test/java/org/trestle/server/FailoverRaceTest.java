@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.trestle.server.TestCluster.await;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -129,7 +130,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.declareLost(cluster.node(1));
         CompletableFuture<ResumeResult> attempt =
                 bob.resuming(standby, new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the session has moved", () -> standby.directory.waiting().isEmpty());
         standby.jammed(false);
         assertInstanceOf(ResumeResult.Failed.class, await(attempt));
@@ -204,7 +205,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         alice.chat(bob.jid, "before the move");
         cluster.settleAll();
         bob.resuming(cluster.node(0), new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the session has moved", () -> standby.directory.waiting().isEmpty());
         alice.chat(bob.jid, "during the move");
         cluster.settleAll();
@@ -276,7 +277,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.settleAll();
         cluster.log().stall(node.id);
         next.send(Presence.of(Presence.Type.AVAILABLE, null, null));
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the presence is submitted", () -> cluster.log().held(node.id) == 1);
         cluster.log().timeOut(node.id);
         cluster.settleAll();
@@ -341,7 +342,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         standby.jammed(true); // The handover waits for the last frames of the lost node.
         loseNode(1);
         bob.resuming(standby, new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the session has moved", () -> standby.directory.waiting().isEmpty());
         standby.serve(false);
         cluster.settle();
@@ -353,7 +354,7 @@ final class FailoverRaceTest extends ArchiveFixture {
     }
 
     private void awaitBobOn(TestCluster.Node node) throws Exception {
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the session has moved",
                 () -> node.directory.bindings(bob.jid.bare().toString()).stream()
                         .anyMatch(session -> session.node().equals(node.id)));

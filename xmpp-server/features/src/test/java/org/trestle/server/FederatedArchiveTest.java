@@ -2,6 +2,7 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.trestle.server.TestCluster.await;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

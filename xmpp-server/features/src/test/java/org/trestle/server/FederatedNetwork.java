@@ -1,6 +1,6 @@
 package org.trestle.server;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.server.TestCluster.await;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -19,14 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.trestle.admin.capability.Capability;
 import org.trestle.base.address.IpNetwork;
 import org.trestle.base.time.SystemTimers;
@@ -96,18 +94,6 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
     FederatedNetwork(List<Capability> capabilities) throws Exception {
         this.capabilities = capabilities;
-    }
-
-    static <T> T await(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    }
-
-    static void awaitCondition(String goal, Callable<Boolean> condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
-        while (!condition.call()) {
-            assertTrue(System.nanoTime() - deadline < 0, "timed out until " + goal);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-        }
     }
 
     /** Returns the specification of a valid certificate for a domain and its room service. */
@@ -191,7 +177,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
         private Site(String domain, int nodes, ServerIdentity identity) throws Exception {
             this.domain = domain;
-            this.cluster = new TestCluster(nodes, SessionLimits.DEFAULT, capabilities);
+            this.cluster = new TestCluster(nodes, SessionLimits.DEFAULT, new TestCapabilities(capabilities));
             cluster.serverLoops.add(loops);
             cluster.withReplication();
             this.settings = new FederationStore(cluster.node(nodes - 1).tables);
@@ -233,7 +219,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
                             new SecureRandom()));
             return await(XmppServer.open(
                     xmpp,
-                    capabilities,
+                    new TestCapabilities(capabilities).create(),
                     node,
                     node.store,
                     new RealServers.AcceptAllMechanisms(),
@@ -245,7 +231,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
         }
 
         Federation federation(int node) {
-            return Objects.requireNonNull(servers.get(node).federation());
+            return (Federation) Objects.requireNonNull(servers.get(node).federation());
         }
 
         FederationStatus status(int node) throws Exception {

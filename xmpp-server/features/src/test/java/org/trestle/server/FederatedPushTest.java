@@ -10,7 +10,7 @@ final class FederatedPushTest {
     void aCallForADeviceWithoutASessionIsPushedToTheRemoteService() throws Exception {
         try (FederatedNetwork network = new FederatedNetwork()) {
             FederatedNetwork.Site home = network.site("home.test", 2);
-            FederatedNetwork.await(home.cluster.node(0).accounts.add("callee@home.test", "password", false));
+            TestCluster.await(home.cluster.node(0).accounts.add("callee@home.test", "password", false));
             FederatedNetwork.Site vendor = network.site("vendor.test", 1);
             try (Wire service = vendor.client(0, "push");
                     Wire caller = home.client(1, "caller");

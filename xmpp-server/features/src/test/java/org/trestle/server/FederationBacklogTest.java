@@ -2,8 +2,8 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.FederatedNetwork.await;
-import static org.trestle.server.FederatedNetwork.awaitCondition;
+import static org.trestle.server.TestCluster.await;
+import static org.trestle.server.TestCluster.awaitCondition;
 
 import java.util.List;
 import java.util.stream.IntStream;

@@ -2,7 +2,7 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.trestle.server.FederatedNetwork.awaitCondition;
+import static org.trestle.server.TestCluster.awaitCondition;
 import static org.trestle.server.FederationTest.chat;
 
 import io.netty.buffer.ByteBuf;

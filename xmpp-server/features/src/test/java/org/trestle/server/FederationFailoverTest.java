@@ -3,8 +3,8 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.FederatedNetwork.await;
 import static org.trestle.server.FederationTest.chat;
+import static org.trestle.server.TestCluster.await;
 
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -126,7 +126,7 @@ final class FederationFailoverTest {
             receiving.barriersBlocked = true;
             receiving.dropsFrames = frame -> FrameCodec.isStanza(frame) && !isInFlight.getAndSet(true);
             alice.send(chat("bob@b.test/r", "in flight"));
-            FederatedNetwork.awaitCondition("the message is in flight", isInFlight::get);
+            TestCluster.awaitCondition("the message is in flight", isInFlight::get);
 
             a.lose(0);
             alice.send(chat("bob@b.test/r", "later"));
@@ -145,7 +145,7 @@ final class FederationFailoverTest {
             b.cluster.log().stall(receiving);
             alice.send(chat("bob@b.test/r", "archived")
                     + "<message to='bob@b.test/r' type='headline'><body>direct</body></message>");
-            FederatedNetwork.awaitCondition(
+            TestCluster.awaitCondition(
                     "the direct message waits for the commit",
                     () -> b.counted("stanza-received") == 3 && b.cluster.log().held(receiving) > 0);
 

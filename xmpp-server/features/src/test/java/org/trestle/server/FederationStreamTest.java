@@ -2,7 +2,7 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.FederatedNetwork.await;
+import static org.trestle.server.TestCluster.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

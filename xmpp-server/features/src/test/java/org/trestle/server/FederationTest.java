@@ -3,7 +3,7 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.FederatedNetwork.await;
+import static org.trestle.server.TestCluster.await;
 
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;

@@ -1,4 +1,5 @@
 package org.trestle.server;
+import static org.trestle.server.TestCluster.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

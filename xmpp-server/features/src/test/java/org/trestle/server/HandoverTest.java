@@ -161,7 +161,7 @@ final class HandoverTest extends ReplicatedClusterFixture {
         try {
             long frames = cluster.frames();
             carol.chat(alice.jid.bare(), "second");
-            FederatedNetwork.awaitCondition("the second message is sent", () -> cluster.frames() > frames);
+            TestCluster.awaitCondition("the second message is sent", () -> cluster.frames() > frames);
             applyAtDestination.run();
             resumption.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } finally {

@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.cluster.api.Row;
+import org.trestle.feature.invitation.InvitationAdHocCommands;
+import org.trestle.feature.invitation.InvitationRedeemer;
 import org.trestle.feature.register.RegisterFeature;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
@@ -162,13 +163,13 @@ final class InvitationsTest extends RealServers {
     @Test
     void invitationsAndInvalidTokensAreLimited() throws Exception {
         Wire alice = session(0, "alice");
-        for (int i = 0; i < LimitedRate.INVITATIONS.limit().burst(); i++) {
+        for (int i = 0; i < InvitationAdHocCommands.INVITATIONS.limit().burst(); i++) {
             assertContains(invite(alice), "preauth=");
         }
         assertContains(invite(alice), "<resource-constraint");
 
         Wire guesser = connect(0);
-        for (int i = 0; i < LimitedRate.INVALID_INVITATIONS.limit().burst(); i++) {
+        for (int i = 0; i < InvitationRedeemer.INVALID_INVITATIONS.limit().burst(); i++) {
             assertEquals("item-not-found", preauth(guesser, "guess" + i));
         }
         assertEquals("resource-constraint", preauth(guesser, "another"));

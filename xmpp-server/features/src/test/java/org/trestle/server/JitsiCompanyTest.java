@@ -35,6 +35,7 @@ import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.jitsi.JitsiInstallation;
+import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.jitsi.JitsiSwitch;
 import org.trestle.feature.jitsi.admin.JitsiAlarms;
@@ -320,7 +321,8 @@ final class JitsiCompanyTest {
                 .toCompletableFuture()
                 .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         meet.cluster.settle();
-        List<String> federated = FederatedDomains.of(tables, List.of(DOMAIN, INSTALLATION.hiddenDomain()));
+        List<String> federated = FederatedDomains.of(
+                tables, List.of(DOMAIN, INSTALLATION.hiddenDomain()), JitsiInstallations.reservedDomains(tables));
         assertTrue(federated.contains(DOMAIN), federated::toString);
         assertFalse(federated.contains(INSTALLATION.hiddenDomain()), federated::toString);
     }

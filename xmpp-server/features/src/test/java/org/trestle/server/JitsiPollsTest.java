@@ -15,9 +15,9 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
+import org.trestle.feature.jitsi.JitsiServiceDispatcher;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.json.Json;
 import org.trestle.protocol.stanza.Stanza;
@@ -123,7 +123,8 @@ final class JitsiPollsTest {
         }
         sendToService(carol, "polls", jsonMessage(ASKED));
         json(alice, "polls");
-        int affordable = (int) (LimitedRate.MEETING_DATA_BYTES.limit().burst() / (7 * 3800));
+        int affordable =
+                (int) (JitsiServiceDispatcher.MEETING_DATA_BYTES.limit().burst() / (7 * 3800));
         for (int vote = 0; vote < affordable; vote++) {
             sendToService(alice, "polls", answers(vote % 2 == 0 ? "[true,false]" : "[false,true]"));
         }

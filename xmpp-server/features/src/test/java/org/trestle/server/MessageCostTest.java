@@ -46,7 +46,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
     @Test
     void anArchivedChatMessageIsOneCommandAndIsReplicatedOnce() throws Exception {
         for (Peer user : List.of(alice, bob)) {
-            ArchiveFixture.await(
+            TestCluster.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
         assertCost(new Cost(1, SENDER_FRAMES + 1, 8, 36_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));

@@ -205,7 +205,7 @@ final class OfflineDeliveryTest extends OfflineFixture {
         for (Peer peer : peers) {
             peer.send(Presence.of(Presence.Type.AVAILABLE, null, null));
         }
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "a resource has a message", () -> Stream.of(peers).anyMatch(peer -> !peer.inbox.isEmpty()));
         Peer taker = Stream.of(peers)
                 .filter(peer -> !peer.inbox.isEmpty())

@@ -3,8 +3,8 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.FederatedNetwork.await;
-import static org.trestle.server.FederatedNetwork.awaitCondition;
+import static org.trestle.server.TestCluster.await;
+import static org.trestle.server.TestCluster.awaitCondition;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.base.budget.ObjectShare;
+import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
 import org.trestle.feature.muc.admin.RoomCreationCommands;
 import org.trestle.feature.muc.admin.RoomModerationCommands;
@@ -87,7 +88,10 @@ final class PublicServiceTest {
         commands.addAll(CommandDefinition.bind(RoomCreationCommands.definitions(), new RoomCreationCommands(node)));
         commands.addAll(CommandDefinition.bind(
                 RoomModerationCommands.definitions(),
-                new RoomModerationCommands(node, node.accounts, site.servers.get(0)::rooms)));
+                new RoomModerationCommands(
+                        node,
+                        node.accounts,
+                        () -> site.servers.get(0).feature(MucFeature.class).operatorActions())));
     }
 
     @AfterEach

@@ -107,7 +107,7 @@ abstract class RealServers {
                 "1.2.3");
         return XmppServer.open(
                         settings,
-                        TestCapabilities.ALL,
+                        TestFeatures.DEFAULT.create(),
                         node,
                         node.store,
                         mechanisms(),

@@ -15,11 +15,11 @@ import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.BackgroundTaskHealth;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.muc.maintenance.AffiliationCleaner;
 import org.trestle.feature.muc.maintenance.OperatorRoomAdministration.Summary;
 import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.feature.muc.store.RoomRows;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -59,7 +59,7 @@ final class RoomCleanupTest extends RoomBudgetFixture {
         cluster.settle();
 
         assertEquals(0, rows());
-        assertEquals(0, used(LimitedResource.ROOMS_ACCOUNTS));
+        assertEquals(0, used(RoomLimits.ROOMS_ACCOUNTS));
     }
 
     @Test

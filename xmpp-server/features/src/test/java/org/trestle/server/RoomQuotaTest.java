@@ -19,8 +19,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedResource;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
+import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
@@ -61,8 +62,8 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         assertRefused(Condition.RESOURCE_CONSTRAINT, presence(visitor, room("one-more"), 0));
         assertRefused(Condition.RESOURCE_CONSTRAINT, presence(visitor, room("r0"), 60_000));
 
-        assertTrue(used(LimitedResource.ROOMS_ANONYMOUS) <= 320 << 10);
-        assertTrue(refusals(LimitedResource.ROOMS_ANONYMOUS) > 0, "the refusal raises the alarm");
+        assertTrue(used(RoomLimits.ROOMS_ANONYMOUS) <= 320 << 10);
+        assertTrue(refusals(RoomLimits.ROOMS_ANONYMOUS) > 0, "the refusal raises the alarm");
         assertDone(presence(anonymous(), room("other"), 60_000));
     }
 
@@ -93,7 +94,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         fill(() -> account("user" + accounts.incrementAndGet()), i -> room("r" + i), 50_000, 2_000, 0);
         fill(this::anonymous, i -> room("a" + i), 2_000, 0);
 
-        assertTrue(refusals(LimitedResource.ROOMS_ACCOUNTS) > 0);
+        assertTrue(refusals(RoomLimits.ROOMS_ACCOUNTS) > 0);
         assertDone(presence(participant, Conference.room("standup"), 3_000));
         meet.meet("another", meet.participant(1, "another"));
     }
@@ -136,12 +137,12 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 assertDone(groupchat(talker, room("r" + i), "body", 30_000));
             }
         }
-        double before = used(LimitedResource.ROOMS_ACCOUNTS);
+        double before = used(RoomLimits.ROOMS_ACCOUNTS);
         assertDone(presence(account("newcomer"), room("r0"), 20_000));
 
         advance(Duration.ofSeconds(3));
 
-        assertTrue(used(LimitedResource.ROOMS_ACCOUNTS) < before);
+        assertTrue(used(RoomLimits.ROOMS_ACCOUNTS) < before);
         assertEquals(2, tables.rows("room-events", room("quiet") + "/").size(), "the smallest history is kept");
     }
 
@@ -174,7 +175,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
 
     @Test
     void theDataOfMeetingsCountsTowardsTheirPool() throws Exception {
-        for (int meeting = 0; refusals(LimitedResource.ROOMS_MEETINGS) == 0; meeting++) {
+        for (int meeting = 0; refusals(RoomLimits.ROOMS_MEETINGS) == 0; meeting++) {
             assertTrue(meeting < 30, "nothing is refused");
             Peer participant = meet.participant(0, "m" + meeting);
             meet.meet("m" + meeting, participant);
@@ -190,13 +191,13 @@ final class RoomQuotaTest extends RoomBudgetFixture {
     void largeEventsAreNotStored() throws Exception {
         Peer visitor = anonymous();
         presence(visitor, room("r"), 0);
-        long before = tables.use(LimitedResource.STATE_ROOMS).bytes();
+        long before = tables.use(StateBudgets.STATE_ROOMS).bytes();
 
         assertDone(groupchat(visitor, room("r"), "body", 200_000));
         assertDone(groupchat(visitor, room("r"), "thread", 200_000));
         assertRefused(Condition.RESOURCE_CONSTRAINT, groupchat(visitor, room("r"), "subject", 200_000));
 
-        assertTrue(tables.use(LimitedResource.STATE_ROOMS).bytes() <= before);
+        assertTrue(tables.use(StateBudgets.STATE_ROOMS).bytes() <= before);
     }
 
     @Test
@@ -296,7 +297,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
 
         // Each is charged twice its size, so the burst takes about three quarters of the budget.
         visitor.endpoint().loop().execute(() -> {
-            for (long sent = 0; sent < LimitedResource.ROOM_REQUESTS.heapBytes() * 3 / 8; sent += 60_000) {
+            for (long sent = 0; sent < RoomLimits.ROOM_REQUESTS.heapBytes() * 3 / 8; sent += 60_000) {
                 visitor.send(goodbye);
             }
         });
@@ -304,7 +305,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         do {
             cluster.settle();
-        } while (used(LimitedResource.ROOM_REQUESTS) > 0 && System.nanoTime() - deadline < 0);
+        } while (used(RoomLimits.ROOM_REQUESTS) > 0 && System.nanoTime() - deadline < 0);
 
         assertFalse(visitor.isEnded());
         assertDone(presence(visitor, room("next"), 0));
@@ -323,7 +324,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 null,
                 room("r"),
                 Element.of("x", "urn:test").text("s".repeat(8_000)).build()); // Too small for the rate limit.
-        long limit = LimitedResource.ROOM_REQUESTS.heapBytes();
+        long limit = RoomLimits.ROOM_REQUESTS.heapBytes();
         EventLoop loop = visitor.endpoint().loop();
         CompletableFuture<Double> peak = new CompletableFuture<>();
 
@@ -333,13 +334,13 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 visitor.send(large);
             }
             loop.execute(() -> {
-                peak.complete(used(LimitedResource.ROOM_REQUESTS));
+                peak.complete(used(RoomLimits.ROOM_REQUESTS));
                 visitor.endpoint().close(null);
             });
         });
 
         assertTrue(await(peak) > 0 && await(peak) <= limit / 2.0);
-        assertTrue(refusals(LimitedResource.ROOM_REQUESTS) > 0);
+        assertTrue(refusals(RoomLimits.ROOM_REQUESTS) > 0);
         assertDone(groupchat(bystander, room("other"), "body", 10));
     }
 

@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.policy.SessionBudgets;
 
 /** The queues between a sender and its recipient share one budget, of which anonymous senders get only a part. */
 @Tag("slow")
@@ -28,7 +28,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         cluster.settle();
         flood(sender, bridge.jid, 30, 200_000);
         assertTrue(sender.drained() > 0);
-        assertTrue(used(1, LimitedResource.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
+        assertTrue(used(1, SessionBudgets.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
         flood(alice, bridge.jid, 3, 200_000);
 
         Peer back = track(cluster.node(1).component("cb1"));
@@ -48,7 +48,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
 
         flood(flooder, bridge.jid, 200, 20_000);
         assertTrue(flooder.drained() > 0);
-        assertTrue(used(1, LimitedResource.ROUTING_QUEUES) < MEMORY.routing() * 6 / 10);
+        assertTrue(used(1, SessionBudgets.ROUTING_QUEUES) < MEMORY.routing() * 6 / 10);
         flood(other, bridge.jid, 3, 20_000);
         track(cluster.node(1).component("cb1"));
         cluster.settle();
@@ -61,8 +61,8 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         Peer alice = account(1, "alice");
         flood(alice, bridge.jid, 30, 200_000);
         alice.expectError(StanzaError.Condition.RESOURCE_CONSTRAINT, bridge.jid.toString());
-        assertTrue(used(1, LimitedResource.ROUTING_QUEUES) <= MEMORY.routing());
-        assertTrue(used(0, LimitedResource.SESSION_MEMORY) > MEMORY.routing() * 4 / 10, "one account gets about half");
+        assertTrue(used(1, SessionBudgets.ROUTING_QUEUES) <= MEMORY.routing());
+        assertTrue(used(0, SessionBudgets.SESSION_MEMORY) > MEMORY.routing() * 4 / 10, "one account gets about half");
     }
 
     @Test
@@ -75,7 +75,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         flood(sender, alice.jid, 30, 200_000);
-        assertTrue(used(2, LimitedResource.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
+        assertTrue(used(2, SessionBudgets.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
         flood(bob, alice.jid, 1, 200_000);
 
         Peer back = resume(alice, 1, id);
@@ -114,7 +114,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         assertFalse(alice.reading());
         pass(2);
         assertTrue(alice.readingUnchanged());
-        assertTrue(used(0, LimitedResource.ROUTING_QUEUES) > 0);
+        assertTrue(used(0, SessionBudgets.ROUTING_QUEUES) > 0);
 
         cluster.log().release(cluster.node(0).id);
         assertTrue(alice.reading());

@@ -87,7 +87,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         standby.jammed(true); // The handover waits for the last frames of the lost node.
         loseNode(0);
         alice.resuming(standby, new Peer(cluster.loop(), (BareJid) alice.jid.bare()), id, 0);
-        FederatedNetwork.awaitCondition(
+        TestCluster.awaitCondition(
                 "the session has moved", () -> standby.directory.waiting().isEmpty());
         Peer next = standby.client("alice", "a");
         standby.jammed(false);

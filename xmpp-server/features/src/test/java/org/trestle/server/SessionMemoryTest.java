@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.BareJid;
@@ -26,6 +25,7 @@ import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -57,8 +57,8 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         List<Peer> hostile = detachedAnonymous(40);
         for (Peer each : hostile) {
             flood(sender, each.jid, count, bytes);
-            assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= Priority.ANONYMOUS.shareOf(MEMORY.sessions()));
-            assertTrue(used(1, LimitedResource.SESSION_REPLICAS) <= MEMORY.replicas());
+            assertTrue(used(0, SessionBudgets.SESSION_MEMORY) <= Priority.ANONYMOUS.shareOf(MEMORY.sessions()));
+            assertTrue(used(1, SessionBudgets.SESSION_REPLICAS) <= MEMORY.replicas());
         }
 
         assertTrue(hostile.stream().anyMatch(each -> !isAlive(each)));
@@ -107,9 +107,9 @@ final class SessionMemoryTest extends SmallMemoryCluster {
             hostile.add(peer);
             flood(bob, peer.jid, 15, 200_000);
         }
-        assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= MEMORY.sessions() * 8 / 10);
+        assertTrue(used(0, SessionBudgets.SESSION_MEMORY) <= MEMORY.sessions() * 8 / 10);
         pass(3);
-        assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
+        assertTrue(used(0, SessionBudgets.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
         StreamError error =
                 hostile.stream().filter(Peer::isEnded).findFirst().orElseThrow().ended();
         assertNotNull(error);
@@ -126,7 +126,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
             hostile.add(anonymous(0).stopsReading());
             flood(bob, hostile.get(i).jid, 10, 200_000);
         }
-        assertTrue(used(0, LimitedResource.SESSION_OUTPUT) <= MEMORY.output() * 8 / 10);
+        assertTrue(used(0, SessionBudgets.SESSION_OUTPUT) <= MEMORY.output() * 8 / 10);
         // This fits between the 80 % above and the 90 % that an account may fill, however much has been shed so far.
         flood(bob, bridge.jid, 4, 200_000);
         pass(3);
@@ -188,7 +188,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         Peer desktop = account(1, "alice");
         flood(anonymous(2), desktop.jid, 30, 200_000);
         assertEquals(30, desktop.drained());
-        assertTrue(used(0, LimitedResource.SESSION_MEMORY) > MIB / 2);
+        assertTrue(used(0, SessionBudgets.SESSION_MEMORY) > MIB / 2);
         assertTrue(isAlive(phone));
     }
 
@@ -219,7 +219,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         cluster.kill(cluster.node(1));
         cluster.declareLost(cluster.node(1));
         pass(3);
-        assertTrue(used(2, LimitedResource.SESSION_REPLICAS) > 9 * 3 * 200_000);
+        assertTrue(used(2, SessionBudgets.SESSION_REPLICAS) > 9 * 3 * 200_000);
 
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
@@ -236,7 +236,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
             detach(session);
             flood(sender, session.jid, 15, 200_000);
         }
-        assertTrue(used(0, LimitedResource.SESSION_MEMORY) < 7 * MIB);
+        assertTrue(used(0, SessionBudgets.SESSION_MEMORY) < 7 * MIB);
         assertTrue(sender.drained() > 0);
     }
 
@@ -249,7 +249,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         detach(alice);
         detach(bob);
         flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 5, 100_000);
-        long used = used(0, LimitedResource.SESSION_MEMORY);
+        long used = used(0, SessionBudgets.SESSION_MEMORY);
         assertTrue(used >= 500_000 && used < 600_000, "used: " + used);
 
         flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 50, 100_000);
@@ -268,7 +268,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         assertTrue(refused > 0);
         anonymous(0).available(0);
         pass(3);
-        assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
+        assertTrue(used(0, SessionBudgets.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
     }
 
     @Test
@@ -277,11 +277,11 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         Peer reader = anonymous(0);
         String id = ReplicatedClusterFixture.enabled(reader);
         flood(bob, reader.jid, 20, 200_000);
-        assertEquals(0, used(1, LimitedResource.SESSION_REPLICAS));
+        assertEquals(0, used(1, SessionBudgets.SESSION_REPLICAS));
 
         assertNull(reader.acknowledge(reader.drained()));
         pass(2);
-        assertTrue(used(1, LimitedResource.SESSION_REPLICAS) > 0);
+        assertTrue(used(1, SessionBudgets.SESSION_REPLICAS) > 0);
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         Peer fresh = track(new Peer(cluster.loop(), BareJid.of(reader.jid.bare().toString())));

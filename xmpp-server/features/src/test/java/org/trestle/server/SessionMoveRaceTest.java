@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.trestle.server.TestCluster.await;
 
 import java.time.Duration;
 import java.util.List;
@@ -21,8 +22,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     private void awaitSubmitted(TestCluster.Node node) throws Exception {
-        FederatedNetwork.awaitCondition(
-                "the move is submitted", () -> cluster.log().held(node.id) == 1);
+        TestCluster.awaitCondition("the move is submitted", () -> cluster.log().held(node.id) == 1);
     }
 
     @Test
@@ -140,7 +140,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         CompletableFuture<Void> mayHandOver = new CompletableFuture<>();
         cluster.node(1).answers.put("session-copy", request -> mayHandOver.thenCompose(now -> handover.apply(request)));
         CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
-        FederatedNetwork.awaitCondition("the session has moved", () -> mayHandOver.getNumberOfDependents() > 0);
+        TestCluster.awaitCondition("the session has moved", () -> mayHandOver.getNumberOfDependents() > 0);
         await(next.standbys.confirmStandby(next.standbys.majority().get(0)));
 
         cluster.log().lag(next.id, true);

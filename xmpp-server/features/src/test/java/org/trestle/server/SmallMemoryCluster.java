@@ -17,6 +17,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.policy.StreamManagementLimits;
@@ -29,11 +30,11 @@ abstract class SmallMemoryCluster {
     static final Duration RESUMPTION = StreamManagementLimits.DEFAULT.resumption();
 
     private static final List<LimitedResource> BUDGETS = List.of(
-            LimitedResource.SESSION_MEMORY,
-            LimitedResource.SESSION_OUTPUT,
-            LimitedResource.SESSION_REPLICAS,
-            LimitedResource.ROUTING_QUEUES,
-            LimitedResource.PRESENCE_TRACKING);
+            SessionBudgets.SESSION_MEMORY,
+            SessionBudgets.SESSION_OUTPUT,
+            SessionBudgets.SESSION_REPLICAS,
+            SessionBudgets.ROUTING_QUEUES,
+            SessionBudgets.PRESENCE_TRACKING);
 
     private final List<Peer> peers = new ArrayList<>();
     TestCluster cluster;

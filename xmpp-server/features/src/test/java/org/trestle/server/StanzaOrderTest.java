@@ -1,7 +1,7 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.server.FederatedNetwork.await;
+import static org.trestle.server.TestCluster.await;
 
 import java.util.ArrayList;
 import java.util.Collections;

@@ -150,8 +150,7 @@ final class StoredRoomArchiveTest extends RoomFixture {
         sendGroupchat(bob, "secret");
         ArchiveQuery all = ArchiveQuery.of(archiveName()).build();
         assertEquals(
-                1,
-                ArchiveFixture.await(cluster.node(2).store.query(all)).records().size());
+                1, TestCluster.await(cluster.node(2).store.query(all)).records().size());
         assertDone(set(alice, "<query xmlns='" + RoomClients.MUC + "#owner'><destroy/></query>"));
         cluster.settle();
         enters(dave, "dave");
@@ -159,8 +158,7 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
         cluster.timers.advance(Duration.ofSeconds(2));
         assertEquals(
-                List.of(),
-                ArchiveFixture.await(cluster.node(2).store.query(all)).records());
+                List.of(), TestCluster.await(cluster.node(2).store.query(all)).records());
     }
 
     @Test

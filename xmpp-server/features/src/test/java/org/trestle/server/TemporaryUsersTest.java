@@ -13,7 +13,9 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.StateFullException;
+import org.trestle.feature.offline.OfflineStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
@@ -66,7 +68,7 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
         cluster.settle();
 
         assertEquals(4, tables.rows(OFFLINE).size());
-        assertTrue(refusals(LimitedResource.OFFLINE_ANONYMOUS) > 0);
+        assertTrue(refusals(OfflineStore.OFFLINE_ANONYMOUS) > 0);
 
         BareJid guest = BareJid.of("absent@" + TestCluster.DOMAIN);
         await(cluster.node(0)
@@ -112,7 +114,7 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
 
     @Test
     void guestsLeaveRoomForTheAccountsOfOperators() throws Exception {
-        fill(".staged", LimitedResource.STATE_ACCOUNTS, 50);
+        fill(".staged", StateBudgets.STATE_ACCOUNTS, 50);
 
         ExecutionException refusal = assertThrows(ExecutionException.class, () -> guest("guest1"));
 
@@ -122,8 +124,8 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
 
     @Test
     void anonymousSessionsLeaveRoomInTheDirectory() throws Exception {
-        long share = tables.use(LimitedResource.STATE_SESSIONS).limit();
-        for (int i = 0; tables.use(LimitedResource.STATE_SESSIONS).bytes() < share / 100 * 71; i++) {
+        long share = tables.use(StateBudgets.STATE_SESSIONS).limit();
+        for (int i = 0; tables.use(StateBudgets.STATE_SESSIONS).bytes() < share / 100 * 71; i++) {
             await(cluster.node(0).directory.bind("filler" + i + "@elsewhere.test", "r", "s" + i, new byte[16_000]));
         }
 

@@ -1,6 +1,7 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.ByteBuf;
@@ -16,17 +17,18 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.callbridge.CallBridges;
@@ -79,7 +81,7 @@ final class TestCluster implements AutoCloseable {
     private final MeteredEventLoops busLoops = new MeteredEventLoops(2);
     private final KeyDerivation derivation = new ReusingKeyDerivation();
     private final AtomicLong frames = new AtomicLong();
-    private final List<Capability> capabilities;
+    private final TestFeatures features;
     private final SharedLog log = new SharedLog();
     final ManualTimers timers = new ManualTimers();
 
@@ -94,11 +96,11 @@ final class TestCluster implements AutoCloseable {
     }
 
     TestCluster(int size, SessionLimits limits) throws Exception {
-        this(size, limits, TestCapabilities.ALL);
+        this(size, limits, TestFeatures.DEFAULT);
     }
 
-    TestCluster(int size, SessionLimits limits, List<Capability> capabilities) throws Exception {
-        this.capabilities = capabilities;
+    TestCluster(int size, SessionLimits limits, TestFeatures features) throws Exception {
+        this.features = features;
         for (int i = 0; i < size; i++) {
             nodes.add(new Node(i, limits));
         }
@@ -242,6 +244,18 @@ final class TestCluster implements AutoCloseable {
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
+    static <T> T await(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    static void awaitCondition(String goal, Callable<Boolean> condition) throws Exception {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
+        while (!condition.call()) {
+            assertTrue(System.nanoTime() - deadline < 0, "timed out until " + goal);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+        }
+    }
+
     static String digest(String streamId, String secret) throws Exception {
         return HexFormat.of()
                 .formatHex(MessageDigest.getInstance("SHA-1")
@@ -288,7 +302,7 @@ final class TestCluster implements AutoCloseable {
             state = log.join(id, records);
             ApplyBarrier others = log::everywhere;
             tables = new StateMachineTables(state, () -> end, others)
-                    .withCatalog(Capability.catalogOf(capabilities))
+                    .withCatalog(features.tables())
                     .declaredOnly();
             directory = new StateMachineSessionDirectory(state, () -> end, () -> id, others);
             standbys = new StandbySelector(state, tables, () -> id);
@@ -322,7 +336,7 @@ final class TestCluster implements AutoCloseable {
                         @Override
                         public void admitted(InetSocketAddress peer, String who, boolean secured) {}
                     },
-                    capabilities));
+                    features.create()));
         }
 
         Peer client(String account, @Nullable String resource) throws Exception {

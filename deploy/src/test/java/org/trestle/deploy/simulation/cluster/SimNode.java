@@ -286,7 +286,7 @@ public final class SimNode {
 
     /** Returns whether a link of this node waits for an acknowledgement. Advances the time until the node has answered. */
     public boolean hasQueuedForOtherServer() {
-        Federation federation = server.server().federation();
+        Federation federation = (Federation) server.server().federation();
         CompletableFuture<FederationStatus> status =
                 CompletableFuture.completedFuture(null).thenComposeAsync(start -> federation.status(), host.worker());
         return !world.timers().advanceUntil(status::isDone, Duration.ofSeconds(1))

@@ -9,8 +9,11 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.trestle.admin.settings.ReservedDomain;
+import org.trestle.base.budget.Limit;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
+import org.trestle.cluster.api.Tables;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.console.CommandDefinition;
@@ -35,7 +38,7 @@ public final class Capability {
      */
     public record AlarmType(String type, String meaning, boolean checkedByDoctor) {}
 
-    private final List<Function<List<Feature>, Feature>> features;
+    private final List<BiFunction<List<Feature>, NodeParts, Feature>> features;
     private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands;
     private final List<OptionCheck> optionChecks;
     private final List<String> optionSections;
@@ -45,6 +48,8 @@ public final class Capability {
 
     private final List<AccessSource> accessSources;
     private final Set<String> accessTables;
+    private final Supplier<List<Limit>> limits;
+    private final Function<Tables, List<ReservedDomain>> reservedDomains;
 
     private Capability(Builder builder) {
         accessSources = List.copyOf(builder.accessSources);
@@ -56,6 +61,8 @@ public final class Capability {
         tables = Map.copyOf(builder.tables);
         metrics = Map.copyOf(builder.metrics);
         alarms = List.copyOf(builder.alarms);
+        limits = builder.limits;
+        reservedDomains = builder.reservedDomains;
     }
 
     public static Builder builder() {
@@ -71,9 +78,31 @@ public final class Capability {
         return catalog;
     }
 
-    /** Creates this capability's features for a new XMPP server, and appends them to that server's other features. */
-    public void addFeatures(List<Feature> all) {
-        features.forEach(factory -> all.add(factory.apply(all)));
+    /** Creates the features of these capabilities for a new XMPP server, in the order in which they are installed. */
+    public static List<Feature> featuresOf(List<Capability> capabilities, NodeParts parts) {
+        List<Feature> all = new ArrayList<>();
+        capabilities.forEach(capability -> capability.features.forEach(factory -> all.add(factory.apply(all, parts))));
+        return all;
+    }
+
+    /** Returns the feature of this type, whose capability must be listed earlier. */
+    public static <F extends Feature> F find(List<Feature> earlier, Class<F> type) {
+        return earlier.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException(type.getSimpleName() + " must be listed first"));
+    }
+
+    /** Returns the domains that these capabilities currently use for their own purposes. */
+    public static List<ReservedDomain> reservedDomains(List<Capability> capabilities, Tables tables) {
+        return capabilities.stream()
+                .flatMap(capability -> capability.reservedDomains.apply(tables).stream())
+                .toList();
+    }
+
+    public List<Limit> limits() {
+        return limits.get();
     }
 
     public List<CommandDefinition<?, ?>> commands() {
@@ -113,7 +142,7 @@ public final class Capability {
 
     /** Collects the declarations of a capability. Features, commands and alarms keep their order. */
     public static final class Builder {
-        private final List<Function<List<Feature>, Feature>> features = new ArrayList<>();
+        private final List<BiFunction<List<Feature>, NodeParts, Feature>> features = new ArrayList<>();
         private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands = new ArrayList<>();
         private final List<OptionCheck> optionChecks = new ArrayList<>();
         private final List<String> optionSections = new ArrayList<>();
@@ -122,34 +151,25 @@ public final class Capability {
         private final List<AlarmType> alarms = new ArrayList<>();
         private final List<AccessSource> accessSources = new ArrayList<>();
         private final Set<String> accessTables = new HashSet<>();
+        private Supplier<List<Limit>> limits = List::of;
+        private Function<Tables, List<ReservedDomain>> reservedDomains = tables -> List.of();
 
         private Builder() {}
 
         /** Adds an XMPP feature. A new instance is created whenever the XMPP server starts. */
         public Builder feature(Supplier<Feature> factory) {
-            features.add(earlier -> factory.get());
+            return feature((earlier, parts) -> factory.get());
+        }
+
+        /** Adds an XMPP feature that needs several {@linkplain Capability#find earlier ones}, or running parts of the node. */
+        public Builder feature(BiFunction<List<Feature>, NodeParts, Feature> factory) {
+            features.add(factory);
             return this;
         }
 
         /** Adds an XMPP feature that extends an earlier one, such as the rooms. */
         public <F extends Feature> Builder featureAfter(Class<F> extended, Function<F, Feature> factory) {
-            features.add(earlier -> factory.apply(find(earlier, extended)));
-            return this;
-        }
-
-        /** Adds an XMPP feature that extends two earlier ones. */
-        public <F extends Feature, G extends Feature> Builder featureAfter(
-                Class<F> first, Class<G> second, BiFunction<F, G, Feature> factory) {
-            features.add(earlier -> factory.apply(find(earlier, first), find(earlier, second)));
-            return this;
-        }
-
-        private static <F extends Feature> F find(List<Feature> earlier, Class<F> type) {
-            return earlier.stream()
-                    .filter(type::isInstance)
-                    .map(type::cast)
-                    .findFirst()
-                    .orElseThrow(() -> new IllegalStateException(type.getSimpleName() + " must be listed first"));
+            return feature((earlier, parts) -> factory.apply(find(earlier, extended)));
         }
 
         /**
@@ -191,6 +211,18 @@ public final class Capability {
         public Builder access(AccessSource source, String... grantingTables) {
             accessSources.add(source);
             accessTables.addAll(List.of(grantingTables));
+            return this;
+        }
+
+        /** Declares all budgets and rates, for the reference pages and the alarms. Like commands, they are loaded on demand. */
+        public Builder limits(Supplier<List<Limit>> declared) {
+            limits = declared;
+            return this;
+        }
+
+        /** Declares how to read the domains that other capabilities must leave alone. */
+        public Builder reservedDomains(Function<Tables, List<ReservedDomain>> reader) {
+            reservedDomains = reader;
             return this;
         }
 

@@ -2,6 +2,7 @@ package org.trestle.admin.settings;
 
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -17,9 +18,21 @@ import org.trestle.xmpp.policy.OpenedAddressStore;
  */
 public final class ClusterWideSettingsStore {
     private final Tables tables;
+    private final Function<Tables, List<ReservedDomain>> reserved;
 
+    /** Creates a store that knows no {@linkplain #reservedDomains reserved domains}. */
     public ClusterWideSettingsStore(Tables tables) {
+        this(tables, any -> List.of());
+    }
+
+    public ClusterWideSettingsStore(Tables tables, Function<Tables, List<ReservedDomain>> reserved) {
         this.tables = tables;
+        this.reserved = reserved;
+    }
+
+    /** Returns the domains that capabilities use for their own purposes. */
+    public List<ReservedDomain> reservedDomains() {
+        return reserved.apply(tables);
     }
 
     /** Returns the value of a setting, or null if it is not set. */

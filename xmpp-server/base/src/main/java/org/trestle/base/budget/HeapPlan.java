@@ -1,7 +1,5 @@
 package org.trestle.base.budget;
 
-import java.util.Map;
-
 /**
  * Divides a heap among the budgets. A budget that holds heap must take its size from here.
  *
@@ -30,49 +28,30 @@ public record HeapPlan(long heapBytes) {
     /** Below the smallest supported heap, the budgets keep their sizes down to this heap, and then shrink with it. */
     private static final long TINY_HEAP_BYTES = 180L << 20;
 
+    public long stateBytes() {
+        return Math.min(MAX_STATE_BYTES, Math.max(0, heapBytes - STATELESS_BYTES) / 10 * 6);
+    }
+
+    /** Returns what sessions get in addition to their share. */
+    public long extraSessionBytes() {
+        return Math.max(0, heapBytes - LARGE_HEAP_BYTES) / 8;
+    }
+
     /**
-     * The size of a budget.
+     * Returns the size of a budget.
      *
      * @param smallestMib in the smallest supported heap
      * @param percent of a heap that is at least twice as large
      */
-    private record Size(long smallestMib, int percent) {}
-
-    private static final Map<LimitedResource, Size> SIZES = Map.ofEntries(
-            Map.entry(LimitedResource.SESSIONS, new Size(36, 22)),
-            Map.entry(LimitedResource.SESSION_MEMORY, new Size(17, 8)),
-            Map.entry(LimitedResource.SESSION_REPLICAS, new Size(9, 5)),
-            Map.entry(LimitedResource.ROUTING_QUEUES, new Size(5, 3)),
-            Map.entry(LimitedResource.PRESENCE_TRACKING, new Size(3, 3)),
-            Map.entry(LimitedResource.ROOM_REQUESTS, new Size(4, 3)),
-            Map.entry(LimitedResource.ROOM_JOINS, new Size(2, 2)),
-            Map.entry(LimitedResource.PUBSUB_REQUESTS, new Size(4, 3)),
-            Map.entry(LimitedResource.ROOM_ARCHIVE_QUERIES, new Size(1, 1)),
-            Map.entry(LimitedResource.STORE_READS, new Size(6, 3)),
-            Map.entry(LimitedResource.FEDERATION_QUEUES, new Size(10, 5)),
-            Map.entry(LimitedResource.INPUT_BUFFERS, new Size(6, 5)),
-            Map.entry(LimitedResource.PENDING_CONNECTIONS, new Size(4, 3)),
-            Map.entry(LimitedResource.FILE_TRANSFERS, new Size(10, 7)),
-            Map.entry(LimitedResource.SOCKS_CONNECTIONS, new Size(3, 5)));
-
-    /** Returns the heap that a budget may hold, or 0 if it has no heap of its own. */
-    public long bytes(LimitedResource resource) {
-        if (resource == LimitedResource.STATE) {
-            return Math.min(MAX_STATE_BYTES, Math.max(0, heapBytes - STATELESS_BYTES) / 10 * 6);
-        }
-        Size size = SIZES.get(resource);
-        if (size == null) {
-            return 0;
-        }
-        long smallest = size.smallestMib() << 20;
+    public long share(long smallestMib, int percent) {
+        long smallest = smallestMib << 20;
         if (heapBytes <= SMALLEST_HEAP_BYTES) {
             return smallest * Math.min(heapBytes, TINY_HEAP_BYTES) / TINY_HEAP_BYTES;
         }
         if (heapBytes < 2 * SMALLEST_HEAP_BYTES) {
-            long growth = Priority.percentOf(2 * SMALLEST_HEAP_BYTES, size.percent()) - smallest;
+            long growth = Priority.percentOf(2 * SMALLEST_HEAP_BYTES, percent) - smallest;
             return smallest + growth * (heapBytes - SMALLEST_HEAP_BYTES) / SMALLEST_HEAP_BYTES;
         }
-        long extra = resource == LimitedResource.SESSIONS ? Math.max(0, heapBytes - LARGE_HEAP_BYTES) / 8 : 0;
-        return Priority.percentOf(heapBytes, size.percent()) + extra;
+        return Priority.percentOf(heapBytes, percent);
     }
 }

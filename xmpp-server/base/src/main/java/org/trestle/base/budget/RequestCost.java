@@ -25,7 +25,7 @@ public enum RequestCost {
         this.units = units;
     }
 
-    /** Returns how much of {@link LimitedRate#REQUEST_UNITS} one request uses. */
+    /** Returns how much of {@link RequestCostLimiter#REQUEST_UNITS} one request uses. */
     public int units() {
         return units;
     }

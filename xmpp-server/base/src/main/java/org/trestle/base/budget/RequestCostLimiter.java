@@ -1,10 +1,17 @@
 package org.trestle.base.budget;
 
+import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /** Charges the declared {@link RequestCost} of each request to its principal. Thread-safe. */
 public final class RequestCostLimiter {
+    public static final LimitedRate REQUEST_UNITS = new LimitedRate(
+            "request-units",
+            new RateLimit(300_000, Duration.ofSeconds(30)),
+            "Units of the [requests](#requests) of a principal. Each class of free identities may use four times as many.",
+            "`resource-constraint`, or status 429.");
+
     /** The text of the error for a request that is refused. */
     public static final String REFUSAL = "too many requests from your account or network; retry in a few seconds";
 
@@ -14,8 +21,8 @@ public final class RequestCostLimiter {
     private final LongAdder charged = new LongAdder();
 
     public RequestCostLimiter(LongSupplier nanoTime) {
-        units = new KeyedRateLimiter(LimitedRate.REQUEST_UNITS, nanoTime)
-                .withClassTotal(LimitedRate.REQUEST_UNITS.limit().times(CLASS_TOTAL_FACTOR));
+        units = new KeyedRateLimiter(REQUEST_UNITS, nanoTime)
+                .withClassTotal(REQUEST_UNITS.limit().times(CLASS_TOTAL_FACTOR));
     }
 
     /** Returns false, and charges nothing, if the request must be refused. Call bridges and the Jitsi focus act for many users, and are exempt. */

@@ -10,9 +10,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class BudgetSharesTest {
+    private static final LimitedResource STATE = LimitedResource.bytes("state", "the state", "remove data");
+
     private static final long LIMIT = 100_000;
 
-    private final ResourceBudget budget = new ResourceBudget(LimitedResource.STATE, LIMIT, new SimpleMeterRegistry());
+    private final ResourceBudget budget = new ResourceBudget(STATE, LIMIT, new SimpleMeterRegistry());
     private final BudgetShares shares = budget.perPrincipal();
 
     private long fill(Principal principal) {

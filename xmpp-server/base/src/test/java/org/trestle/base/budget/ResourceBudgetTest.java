@@ -10,8 +10,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class ResourceBudgetTest {
+    private static final LimitedResource STATE = LimitedResource.bytes("state", "the state", "remove data");
+
     private final MeterRegistry registry = new SimpleMeterRegistry();
-    private final ResourceBudget budget = new ResourceBudget(LimitedResource.STATE, 1_000, registry);
+    private final ResourceBudget budget = new ResourceBudget(STATE, 1_000, registry);
 
     @Test
     void eachPriorityLeavesAReserveForTheHigherOnes() {
@@ -40,7 +42,7 @@ final class ResourceBudgetTest {
     @Test
     void aNewBudgetReplacesTheGaugesOfTheOldOne() {
         budget.acquire(7);
-        new ResourceBudget(LimitedResource.STATE, 50, registry).acquire(3);
+        new ResourceBudget(STATE, 50, registry).acquire(3);
         assertEquals(3, registry.get(ResourceBudget.USED_METER).gauge().value());
         assertEquals(50, registry.get(ResourceBudget.LIMIT_METER).gauge().value());
     }

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
 import org.trestle.protocol.jid.Jid;
@@ -230,7 +229,7 @@ final class CallStanzaHandlerTest {
                 List.of("bob to bob"),
                 call.chat("bob", "1", "hello").stream().map(ScriptedCall::route).toList());
         assertEquals("bad-request", condition(call.chat("bob", "2", "x".repeat(CallStanzaHandler.MAX_CHAT_CHARS + 1))));
-        for (int i = 0; i < LimitedRate.CALL_BROADCASTS.limit().burst(); i++) {
+        for (int i = 0; i < BridgeLimits.CALL_BROADCASTS.limit().burst(); i++) {
             call.chat("bob", "flood" + i, "again");
         }
         assertEquals("policy-violation", condition(call.chat("bob", "3", "again")));

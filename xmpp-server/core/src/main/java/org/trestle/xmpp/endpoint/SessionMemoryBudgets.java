@@ -7,7 +7,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BudgetShares;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
@@ -15,6 +14,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.policy.SessionLimits;
 
 /**
@@ -59,10 +59,10 @@ public final class SessionMemoryBudgets {
             SessionLimits limits, Endpoints endpoints, JidPriorityClassifier priorities, MeterRegistry registry) {
         this.priorities = priorities;
         MemoryLimits memory = limits.memory();
-        heap = new ResourceBudget(LimitedResource.SESSION_MEMORY, memory.sessions(), registry);
-        output = new ResourceBudget(LimitedResource.SESSION_OUTPUT, memory.output(), registry);
-        routing = new ResourceBudget(LimitedResource.ROUTING_QUEUES, memory.routing(), registry).perPrincipal();
-        replicas = new ResourceBudget(LimitedResource.SESSION_REPLICAS, memory.replicas(), registry);
+        heap = new ResourceBudget(SessionBudgets.SESSION_MEMORY, memory.sessions(), registry);
+        output = new ResourceBudget(SessionBudgets.SESSION_OUTPUT, memory.output(), registry);
+        routing = new ResourceBudget(SessionBudgets.ROUTING_QUEUES, memory.routing(), registry).perPrincipal();
+        replicas = new ResourceBudget(SessionBudgets.SESSION_REPLICAS, memory.replicas(), registry);
         heapShedder =
                 new SessionShedder(heap, endpoints, EndpointMemoryAccounting::heapWeight, SessionShedder::endSession);
         outputShedder = new SessionShedder(

@@ -73,16 +73,6 @@ public interface ExtDiscoServiceProvider {
         return this;
     }
 
-    /** Returns the endpoints for file transfer. */
-    default FileTransferEndpoints files() {
-        return FileTransferEndpoints.NONE;
-    }
-
-    /** Returns a provider of the same services that also has these endpoints for file transfer. */
-    default ExtDiscoServiceProvider withFiles(FileTransferEndpoints files) {
-        return new ServicesWithFileTransfer(this, files);
-    }
-
     /** Calls {@code changed} when services appear, disappear or require different credentials. It must not block. */
     ListenerRegistration onChange(Runnable changed);
 

@@ -76,6 +76,9 @@ public interface FeatureContext {
      */
     void markEssential(Predicate<BareJid> accounts);
 
+    /** Registers the lookup of the group, such as a space, whose allowance a guest shares. It must be thread-safe. */
+    void groupGuests(Function<String, @Nullable String> groupOf);
+
     /**
      * Forbids in-band registration at the matching domains, because any account at such a domain has special
      * privileges.

@@ -77,6 +77,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private SessionPushWakeupHook wakeup = SessionPushWakeupHook.NONE;
     private volatile Predicate<String> reserved = domain -> false;
     private final StreamHookRegistry offers = new StreamHookRegistry();
+    private Function<String, @Nullable String> guestGroups = guest -> null;
     private final List<ListenerRegistration> subscriptions = new CopyOnWriteArrayList<>();
     private final List<ListenerRegistration> logDeliveries = new CopyOnWriteArrayList<>();
 
@@ -267,6 +268,16 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     @Override
     public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, UnauthenticatedClient client) {
         return offers.preAuthIq(domain, request, client);
+    }
+
+    @Override
+    public void groupGuests(Function<String, @Nullable String> groupOf) {
+        guestGroups = groupOf;
+    }
+
+    /** Returns the group whose allowance a guest shares, or null. Thread-safe. */
+    public @Nullable String groupOfGuest(String guest) {
+        return guestGroups.apply(guest);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.policy;
 
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.NodeMemory;
 
 /**
@@ -15,11 +14,11 @@ import org.trestle.base.budget.NodeMemory;
 public record MemoryLimits(long sessions, long output, long replicas, long routing, long presence) {
     /** The default limits, which are derived from this JVM's heap and direct memory. */
     public static final MemoryLimits DEFAULT = new MemoryLimits(
-            LimitedResource.SESSION_MEMORY.heapBytes(),
+            SessionBudgets.SESSION_MEMORY.heapBytes(),
             NodeMemory.directPercent(18),
-            LimitedResource.SESSION_REPLICAS.heapBytes(),
-            LimitedResource.ROUTING_QUEUES.heapBytes(),
-            LimitedResource.PRESENCE_TRACKING.heapBytes());
+            SessionBudgets.SESSION_REPLICAS.heapBytes(),
+            SessionBudgets.ROUTING_QUEUES.heapBytes(),
+            SessionBudgets.PRESENCE_TRACKING.heapBytes());
 
     /**
      * The largest stanza queue that is considered normal for a healthy peer, in bytes. Part of each memory budget is

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.policy;
 
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.NodeMemory;
 
 /**
@@ -34,7 +33,7 @@ public record SessionCapacity(int sessions, int anonymousPerAddress, int concurr
      * that capacity.
      */
     public static SessionCapacity ofThisNode(int anonymousPerAddress) {
-        long heap = LimitedResource.SESSIONS.heapBytes();
+        long heap = SessionBudgets.SESSIONS.heapBytes();
         int sessions =
                 (int) Math.min(heap / HEAP_BYTES_PER_SESSION, NodeMemory.directPercent(25) / DIRECT_BYTES_PER_SESSION);
         return new SessionCapacity(sessions, Math.min(anonymousPerAddress, sessions / 4), 256);

@@ -14,10 +14,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.base.budget.ConcurrencyLimiter;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.policy.SessionCapacity;
 
 /**
@@ -44,7 +44,7 @@ public final class SessionAdmission {
         this.capacity = capacity;
         this.anonymousByAddress = new ConcurrencyLimiter(capacity.anonymousPerAddress());
         this.refusedPerAddress = registry.counter("xmpp.sessions.refused", "limit", "anonymous-address");
-        this.sessions = new ResourceBudget(LimitedResource.SESSIONS, capacity.sessions(), registry);
+        this.sessions = new ResourceBudget(SessionBudgets.SESSIONS, capacity.sessions(), registry);
     }
 
     /** Returns why a new session is refused, or null if there is room for it. */

@@ -16,8 +16,8 @@ final class PrincipalTaskQueueTest {
     private static final Principal ACCOUNT = Principal.account("alice@example.org");
 
     private long nanos;
-    private final ResourceBudget budget =
-            new ResourceBudget(LimitedResource.PUBSUB_REQUESTS, 1 << 20, new SimpleMeterRegistry());
+    private final ResourceBudget budget = new ResourceBudget(
+            LimitedResource.bytes("requests", "requests", "wait"), 1 << 20, new SimpleMeterRegistry());
     private final PrincipalTaskQueue queue = new PrincipalTaskQueue(budget, () -> nanos);
 
     private CompletableFuture<String> submit(Principal principal, CompletableFuture<String> work) {

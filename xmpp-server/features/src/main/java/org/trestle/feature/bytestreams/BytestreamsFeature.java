@@ -7,8 +7,11 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.NodeParts;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Binding;
+import org.trestle.feature.bytestreams.SocksProxy.Login;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -19,8 +22,6 @@ import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
-import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
@@ -35,6 +36,17 @@ public final class BytestreamsFeature implements Feature {
     private static final DiscoInfo DESCRIPTION = new DiscoInfo(
             new DiscoInfo.Identity("proxy", "bytestreams", "SOCKS5 Bytestreams"), List.of(DiscoInfo.INFO, NAMESPACE));
 
+    private final NodeParts parts;
+
+    public BytestreamsFeature(NodeParts parts) {
+        this.parts = parts;
+    }
+
+    private @Nullable SocksProxy offered() {
+        SocksProxy proxy = parts.find(SocksProxy.class);
+        return proxy != null && proxy.isOffered() ? proxy : null;
+    }
+
     @Override
     public ImplementedSpecification info() {
         return new ImplementedSpecification("XEP-0065", "SOCKS5 Bytestreams", "1.8.2");
@@ -42,16 +54,10 @@ public final class BytestreamsFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FileTransferEndpoints files = context.services().services().files();
         SubdomainService.install(
-                context,
-                "proxy",
-                NAMESPACE,
-                false,
-                () -> files.bytestreams() == null ? null : DESCRIPTION,
-                (request, owner) -> {
+                context, "proxy", NAMESPACE, false, () -> offered() == null ? null : DESCRIPTION, (request, owner) -> {
                     BareJid account = (BareJid) owner;
-                    FileTransferEndpoints.Bytestreams proxy = files.bytestreams();
+                    SocksProxy proxy = offered();
                     Jid sender = request.iq().from();
                     if (proxy == null || sender == null || !request.element().is("query", NAMESPACE)) {
                         request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
@@ -63,7 +69,7 @@ public final class BytestreamsFeature implements Feature {
                 });
     }
 
-    private static void answerAddress(IqRequest request, FileTransferEndpoints.StreamHost address) {
+    private static void answerAddress(IqRequest request, SocksProxy.StreamHost address) {
         request.answer(Element.of("query", NAMESPACE)
                 .attribute("sid", request.element().attribute("sid"))
                 .child(Element.of("streamhost", NAMESPACE)
@@ -74,8 +80,7 @@ public final class BytestreamsFeature implements Feature {
                 .build());
     }
 
-    private static void activate(
-            FileTransferEndpoints.Bytestreams proxy, IqRequest request, BareJid account, FeatureServices services) {
+    private static void activate(SocksProxy proxy, IqRequest request, BareJid account, FeatureServices services) {
         String sid = request.element().attribute("sid");
         Element activate = request.element().child("activate", NAMESPACE);
         Jid target = activate == null ? null : Jid.parse(activate.text().strip());

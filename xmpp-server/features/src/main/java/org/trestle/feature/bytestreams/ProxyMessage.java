@@ -5,7 +5,7 @@ import java.util.List;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
+import org.trestle.feature.bytestreams.SocksProxy.Login;
 
 /**
  * A request to one connection of the proxy, which may be on another node.

@@ -6,7 +6,6 @@ import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Stores the cluster's settings of the SOCKS5 proxy. Thread-safe. */
 final class ProxySettingsStore {
@@ -17,7 +16,7 @@ final class ProxySettingsStore {
     private final Tables tables;
 
     /** @param address the advertised address, or null if each node advertises its own */
-    record Settings(boolean enabled, FileTransferEndpoints.@Nullable StreamHost address) {}
+    record Settings(boolean enabled, SocksProxy.@Nullable StreamHost address) {}
 
     ProxySettingsStore(Tables tables) {
         this.tables = tables;
@@ -31,13 +30,11 @@ final class ProxySettingsStore {
                         row.value(),
                         in -> new Settings(
                                 in.readBoolean(),
-                                in.readBoolean()
-                                        ? new FileTransferEndpoints.StreamHost(in.readUTF(), in.readInt())
-                                        : null));
+                                in.readBoolean() ? new SocksProxy.StreamHost(in.readUTF(), in.readInt()) : null));
     }
 
     CompletionStage<Tables.Outcome> save(Settings settings) {
-        FileTransferEndpoints.StreamHost address = settings.address();
+        SocksProxy.StreamHost address = settings.address();
         byte[] value = FORMAT.write(out -> {
             out.writeBoolean(settings.enabled());
             out.writeBoolean(address != null);

@@ -2,20 +2,21 @@ package org.trestle.feature.bytestreams;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Registers the SOCKS5 proxy (XEP-0065) with the node. It shares the HTTPS port. */
 public final class SocksCapability {
     public static final Capability DECLARATION = Capability.builder()
-            .feature(BytestreamsFeature::new)
+            .feature((earlier, parts) -> new BytestreamsFeature(parts))
             .commands(SocksCommands::definitions)
             .table("socks-proxy", CONFIGURATION)
             .metric("socks.relayed", "Bytes that the SOCKS5 proxy has written to clients.")
+            .limits(() -> List.of(SocksProxy.SOCKS_CONNECTIONS))
             .build();
 
     private SocksCapability() {}
@@ -30,22 +31,17 @@ public final class SocksCapability {
 
         NodeHooks hooks = node.hooks();
         hooks.add(new SocksCommands(proxy));
-        hooks.addFileTransfer(new FileTransferEndpoints() {
-            @Override
-            public @Nullable Bytestreams bytestreams() {
-                return proxy.isOffered() ? proxy : null;
-            }
-        });
+        hooks.parts().provide(SocksProxy.class, proxy);
         hooks.addHttpsProtocol(proxy);
     }
 
-    private static FileTransferEndpoints.@Nullable StreamHost streamHost(@Nullable String origin) {
+    private static SocksProxy.@Nullable StreamHost streamHost(@Nullable String origin) {
         if (origin == null) {
             return null;
         }
         String authority = origin.substring("https://".length());
         int colon = authority.indexOf(':', authority.indexOf(']') + 1);
-        return new FileTransferEndpoints.StreamHost(
+        return new SocksProxy.StreamHost(
                 (colon < 0 ? authority : authority.substring(0, colon)).replaceAll("[\\[\\]]", ""),
                 colon < 0 ? 443 : Integer.parseInt(authority.substring(colon + 1)));
     }

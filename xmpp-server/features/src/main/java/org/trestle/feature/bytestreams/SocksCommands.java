@@ -15,13 +15,12 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** The {@code xmpp socks} commands. This class also stops the SOCKS5 proxy when the node shuts down. */
 public final class SocksCommands implements Subsystem {
     private static final int DEFAULT_PORT = 443;
 
-    private record Status(FileTransferEndpoints.@Nullable StreamHost address, int connections) {}
+    private record Status(SocksProxy.@Nullable StreamHost address, int connections) {}
 
     private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
             .with("Offered", "offered", OutputSchema.FLAG, status -> status.address() != null)
@@ -98,14 +97,14 @@ public final class SocksCommands implements Subsystem {
                 proxy.settings.get().enabled(),
                 request.isNone()
                         ? null
-                        : new FileTransferEndpoints.StreamHost(
+                        : new SocksProxy.StreamHost(
                                 host, port == null ? DEFAULT_PORT : PageOptions.number("the port", port, 1, 65535))));
     }
 
     private Confirmation save(ProxySettingsStore.Settings settings) throws ConsoleException {
         Await.appliedEverywhere(proxy.cluster(), proxy.settings.save(settings));
         if (proxy.isOffered()) {
-            FileTransferEndpoints.StreamHost address = proxy.address(false);
+            SocksProxy.StreamHost address = proxy.address(false);
             return Confirmation.of(
                     "this node offers the SOCKS5 proxy at " + address.host() + " port " + address.port());
         }

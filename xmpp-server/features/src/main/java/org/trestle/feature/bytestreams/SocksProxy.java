@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.budget.ConcurrencyLimiter;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.ResourceBudget;
@@ -32,15 +33,23 @@ import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
-import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 
 /**
  * The SOCKS5 proxy (XEP-0065). It accepts connections and pairs the two that present the same hash. The two clients and
  * the activation request may reach three different nodes, so activation queries all nodes for the connections, and data
  * travels between nodes in RPCs. Thread-safe.
  */
-public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoints.Bytestreams, AutoCloseable {
+public final class SocksProxy implements SharedPortProtocol, AutoCloseable {
+    public static final LimitedResource SOCKS_CONNECTIONS = LimitedResource.count(
+                    "socks-connections", "connections to the SOCKS5 proxy", LimitedResource.HOSTILE_PEERS)
+            .withHeap(3, 5);
+
+    /** The address at which clients reach the SOCKS5 proxy. */
+    public record StreamHost(String host, int port) {}
+
+    /** The login of a party to a transfer. {@code account} is its bare JID. */
+    public record Login(String account, LoginCredential credential) {}
+
     static final int MAX_PENDING_PER_ADDRESS = 32;
 
     /**
@@ -55,8 +64,8 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
     private static final int PIECES_PER_CONNECTION = 6;
 
     /** How much a connection reads and forwards at a time. A small heap gets smaller pieces, not fewer connections. */
-    static final int PIECE_BYTES = (int)
-            Math.min(64 << 10, LimitedResource.SOCKS_CONNECTIONS.heapBytes() / MIN_CONNECTIONS / PIECES_PER_CONNECTION);
+    static final int PIECE_BYTES =
+            (int) Math.min(64 << 10, SOCKS_CONNECTIONS.heapBytes() / MIN_CONNECTIONS / PIECES_PER_CONNECTION);
 
     private static final int CONNECTION_BYTES = PIECES_PER_CONNECTION * PIECE_BYTES;
 
@@ -81,7 +90,8 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
          * Returns the proxy address to advertise, or null if this node has no HTTPS port. {@code outside} is true for a
          * client that is connected through an edge proxy.
          */
-        FileTransferEndpoints.@Nullable StreamHost get(boolean outside);
+        @Nullable
+        StreamHost get(boolean outside);
     }
 
     public SocksProxy(Cluster cluster, DefaultAddress defaultAddress, Timers timers, MeterRegistry registry) {
@@ -90,13 +100,13 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
         this.defaultAddress = defaultAddress;
         this.timers = timers;
         this.settings = new ProxySettingsStore(cluster.tables());
-        int maxConnections = (int) (LimitedResource.SOCKS_CONNECTIONS.heapBytes() / CONNECTION_BYTES);
+        int maxConnections = (int) (SOCKS_CONNECTIONS.heapBytes() / CONNECTION_BYTES);
         this.admission = new ListenerConnectionLimiter(
                 maxConnections,
                 MAX_PENDING_PER_ADDRESS,
                 new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class));
-        this.refusals = ResourceBudget.observe(
-                LimitedResource.SOCKS_CONNECTIONS, admission::connections, () -> maxConnections, registry);
+        this.refusals =
+                ResourceBudget.observe(SOCKS_CONNECTIONS, admission::connections, () -> maxConnections, registry);
         this.relayedBytes = Counter.builder("socks.relayed").baseUnit("bytes").register(registry);
         cluster.rpc().register(FIND, hash -> CompletableFuture.completedFuture(findHere(new String(hash, UTF_8))));
         cluster.rpc()
@@ -113,9 +123,9 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
                 && (settings.get().address() != null || defaultAddress.get(false) != null);
     }
 
-    @Override
-    public FileTransferEndpoints.StreamHost address(boolean outside) {
-        FileTransferEndpoints.StreamHost configured = settings.get().address();
+    /** @param outside whether the client is connected through an edge proxy in the DMZ */
+    public StreamHost address(boolean outside) {
+        StreamHost configured = settings.get().address();
         return configured != null ? configured : Objects.requireNonNull(defaultAddress.get(outside));
     }
 
@@ -246,7 +256,11 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
                         .exceptionally(unreachable -> ProxyMessage.Reply.GONE);
     }
 
-    @Override
+    /**
+     * Starts relaying between the two SOCKS5 connections that presented this hash, even if they are on different nodes.
+     *
+     * @param logins the logins of the local parties. The transfer ends when one of them is revoked.
+     */
     public CompletionStage<Void> activate(String hash, BareJid account, List<Login> logins) {
         if (!activations.tryAcquire(account.toString())) {
             return refuse(ProxyMessage.Reply.LIMIT);

@@ -4,6 +4,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.feature.calls.live.GuestAdmissionStore;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.xmpp.feature.Feature;
@@ -33,6 +34,7 @@ public final class CallsFeature implements Feature {
     public void install(FeatureContext context) {
         FeatureServices services = context.services();
         SecureRandom random = new SecureRandom();
+        context.groupGuests(new GuestAdmissionStore(services.cluster().tables())::spaceOf);
         context.reach().add(new GuestReach(services, random));
         CallBridgeRequestHandler hosts = new CallBridgeRequestHandler(services, random);
         context.iq(

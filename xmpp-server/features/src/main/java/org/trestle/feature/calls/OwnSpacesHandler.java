@@ -8,9 +8,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.feature.calls.join.CallRates;
 import org.trestle.feature.calls.live.AdmissionGrants;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
@@ -56,7 +56,7 @@ final class OwnSpacesHandler {
         this.spaces = new OwnSpaceStore(services.cluster().tables(), random);
         this.calls = new LiveCallStore(services.cluster(), services.timers()::now, random);
         this.policy = new GuestPolicyStore(services.cluster().tables());
-        this.requests = new KeyedRateLimiter(LimitedRate.OWN_SPACE_REQUESTS, services.timers()::nanos);
+        this.requests = new KeyedRateLimiter(CallRates.OWN_SPACE_REQUESTS, services.timers()::nanos);
     }
 
     void close() {

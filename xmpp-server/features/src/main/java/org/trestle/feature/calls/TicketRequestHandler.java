@@ -5,7 +5,7 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.KeyedRateLimiter;
-import org.trestle.base.budget.LimitedRate;
+import org.trestle.feature.calls.join.CallRates;
 import org.trestle.feature.calls.live.AdmissionResult;
 import org.trestle.feature.calls.live.CallAdmission;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
@@ -39,9 +39,9 @@ final class TicketRequestHandler implements IqHandler {
     TicketRequestHandler(FeatureServices services, SecureRandom random) {
         this.services = services;
         this.admission = new CallAdmission(services.cluster(), services.callBridges(), services.timers()::now, random);
-        this.requests = new KeyedRateLimiter(LimitedRate.TICKET_REQUESTS, services.timers()::nanos);
-        this.guesses = new KeyedRateLimiter(LimitedRate.WRONG_CALL_CREDENTIALS, services.timers()::nanos);
-        this.passcodes = new KeyedRateLimiter(LimitedRate.WRONG_PASSCODES, services.timers()::nanos);
+        this.requests = new KeyedRateLimiter(CallRates.TICKET_REQUESTS, services.timers()::nanos);
+        this.guesses = new KeyedRateLimiter(CallRates.WRONG_CALL_CREDENTIALS, services.timers()::nanos);
+        this.passcodes = new KeyedRateLimiter(CallRates.WRONG_PASSCODES, services.timers()::nanos);
     }
 
     @Override

@@ -3,13 +3,12 @@ package org.trestle.feature.domains;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.auth.callbridge.Gateway;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
-import org.trestle.feature.jitsi.JitsiInstallation;
-import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.feature.muc.store.MucServiceDomains;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
@@ -21,15 +20,13 @@ public final class FederatedDomains {
      * Returns the account domains followed by the domains of their MUC services and federated gateways, or an empty list while federation is
      * off.
      */
-    public static List<String> of(Tables tables, List<String> accountDomains) {
+    public static List<String> of(Tables tables, List<String> accountDomains, List<ReservedDomain> reserved) {
         if (new FederationStore(tables).mode() == FederationMode.OFF) {
             return List.of();
         }
         // Exclude the guest and service account domains of Jitsi Meet, which are internal and have no DNS records.
-        List<JitsiInstallation> jitsi = List.copyOf(JitsiInstallations.all(tables));
         List<String> own = accountDomains.stream()
-                .filter(domain -> jitsi.stream()
-                        .noneMatch(each -> each.hasServiceAccounts(domain) || domain.equals(each.guests())))
+                .filter(domain -> !isReserved(reserved, domain, ReservedDomain.Use.ACCOUNTS))
                 .toList();
         // A gateway may connect below any local domain, but its address is the one below the primary domain.
         List<String> gateways = Stream.ofNullable(ClusterWideSetting.DOMAIN.get(tables))
@@ -40,8 +37,13 @@ public final class FederatedDomains {
                 .toList();
         return Stream.of(own, MucServiceDomains.all(tables, own), gateways)
                 .<String>flatMap(Collection::stream)
-                .filter(domain -> jitsi.stream().noneMatch(each -> domain.equals(each.rooms())))
+                .filter(domain -> !isReserved(reserved, domain, ReservedDomain.Use.MEETINGS))
                 .distinct()
                 .toList();
+    }
+
+    private static boolean isReserved(List<ReservedDomain> reserved, String domain, ReservedDomain.Use use) {
+        return reserved.stream()
+                .anyMatch(each -> each.use() == use && each.domain().equals(domain));
     }
 }

@@ -2,7 +2,6 @@ package org.trestle.feature.federation;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -21,9 +20,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.Timers;
@@ -47,40 +44,18 @@ import org.trestle.feature.federation.session.ServerSession;
 import org.trestle.feature.federation.stream.DialbackKeys;
 import org.trestle.feature.federation.stream.PeerCertificateVerifier;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.xmpp.endpoint.EndpointContext;
-import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.FederationService;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.transport.ChannelEventLoopMover;
 
 /** A node's server-to-server service. It opens no port and starts no thread while the mode is {@code off}. Thread-safe. */
-public final class Federation implements FederationAdminOperations {
+public final class Federation implements FederationService, FederationAdminOperations {
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration CLOSE_POLL_INTERVAL = Duration.ofMillis(20);
     private static final int MAX_QUEUED_VALIDATIONS = 256;
     private static final StreamError SHUTDOWN =
             StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, "this node is stopping; connect to another node");
-
-    /**
-     * The parts of the XMPP server that federation uses.
-     *
-     * @param isLocalDomain whether this server serves a domain in any way
-     * @param isFederated whether a local domain is available to other servers
-     * @param isAccountDomain whether a local domain hosts accounts
-     * @param accepting whether the node accepts connections, which it does not while it is draining
-     * @param connect makes the router send the stanzas for other servers to a gateway
-     */
-    public record Host(
-            Cluster cluster,
-            Endpoints endpoints,
-            EndpointContext context,
-            Predicate<String> isLocalDomain,
-            Predicate<String> isFederated,
-            Predicate<String> isAccountDomain,
-            BooleanSupplier accepting,
-            Consumer<FederationGateway> connect,
-            MeterRegistry registry) {}
 
     private final Host host;
     private final FederationStore store;
@@ -135,6 +110,7 @@ public final class Federation implements FederationAdminOperations {
     }
 
     /** Connects federation to the router and starts to follow the settings. */
+    @Override
     public void start() {
         host.endpoints().addLoop(services.loop());
         host.connect().accept(links);
@@ -292,6 +268,7 @@ public final class Federation implements FederationAdminOperations {
      * Hands this node's outbound links over to its standby node, and closes the port and all streams. The stage never
      * fails, and completes within a few seconds.
      */
+    @Override
     public CompletionStage<Void> close() {
         CompletableFuture<Void> closed = new CompletableFuture<>();
         try {

@@ -1,5 +1,6 @@
 package org.trestle.feature.federation;
 
+import io.netty.channel.EventLoopGroup;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.List;
@@ -9,6 +10,7 @@ import org.trestle.feature.federation.link.LinkConnector;
 import org.trestle.feature.federation.stream.FederationTls;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.xmpp.endpoint.FederationService;
 
 /**
  * The node's own settings for federation. The cluster-wide ones are in {@link FederationStore}.
@@ -24,7 +26,8 @@ public record FederationSettings(
         ConnectionResourceBudgets buffers,
         ProxyProtocol proxies,
         LinkConnector connector,
-        RandomGenerator random) {
+        RandomGenerator random)
+        implements FederationService.Factory {
     public FederationSettings {
         addresses = List.copyOf(addresses);
     }
@@ -37,5 +40,10 @@ public record FederationSettings(
             ConnectionResourceBudgets buffers,
             ProxyProtocol proxies) {
         this(addresses, tls, network, buffers, proxies, LinkConnector.NETWORK, new SecureRandom());
+    }
+
+    @Override
+    public FederationService create(FederationService.Host host, EventLoopGroup loops) {
+        return new Federation(host, this, loops);
     }
 }

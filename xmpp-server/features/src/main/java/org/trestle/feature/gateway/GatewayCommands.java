@@ -207,7 +207,8 @@ final class GatewayCommands {
             return Confirmation.of(subject + " is closed to other servers");
         }
         return Confirmation.of(
-                FederatedDomains.of(cluster.tables(), settings.domainNames()).isEmpty()
+                FederatedDomains.of(cluster.tables(), settings.domainNames(), settings.reservedDomains())
+                                .isEmpty()
                         ? subject
                                 + " will be open to other servers once federation is on; \"xmpp federation\" shows its state"
                         : subject

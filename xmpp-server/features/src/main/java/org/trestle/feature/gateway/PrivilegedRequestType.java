@@ -10,13 +10,13 @@ import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
+import org.trestle.protocol.xml.Namespaces;
 
 /** The IQ requests that a gateway can be allowed to make on behalf of a user. */
 enum PrivilegedRequestType {
     PUBSUB(GatewayPrivilege.PUBSUB, "http://jabber.org/protocol/pubsub", "both"),
     PUBSUB_OWNER(GatewayPrivilege.PUBSUB_OWNER, "http://jabber.org/protocol/pubsub#owner", "set"),
-    UPLOAD(GatewayPrivilege.UPLOAD, FileTransferEndpoints.Uploads.NAMESPACE, "get");
+    UPLOAD(GatewayPrivilege.UPLOAD, Namespaces.HTTP_UPLOAD, "get");
 
     /**
      * The PEP nodes of bookmarks (XEP-0402) and read markers (XEP-0490). Access to all nodes would let a gateway replace a

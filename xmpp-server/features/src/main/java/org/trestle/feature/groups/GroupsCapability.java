@@ -13,7 +13,8 @@ import org.trestle.feature.roster.RosterFeature;
 /** Registers groups with the node. */
 public final class GroupsCapability {
     public static final Capability DECLARATION = Capability.builder()
-            .featureAfter(MucFeature.class, PubSubFeature.class, GroupRoomsFeature::new)
+            .feature((earlier, parts) -> new GroupRoomsFeature(
+                    Capability.find(earlier, MucFeature.class), Capability.find(earlier, PubSubFeature.class)))
             .featureAfter(RosterFeature.class, GroupRostersFeature::new)
             .commands(GroupCommands::definitions)
             .table(GroupStore.TABLE, CONFIGURATION)

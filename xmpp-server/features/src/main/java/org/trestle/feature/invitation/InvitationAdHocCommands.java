@@ -1,6 +1,7 @@
 package org.trestle.feature.invitation;
 
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -8,10 +9,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.NodeParts;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.prep.CredentialNormalizer;
@@ -29,7 +32,13 @@ import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.UserSession;
 
 /** The commands with which users invite contacts, and administrators invite new users (XEP-0401). Thread-safe. */
-final class InvitationAdHocCommands {
+public final class InvitationAdHocCommands {
+    public static final LimitedRate INVITATIONS = new LimitedRate(
+            "invitations",
+            new RateLimit(20, Duration.ofDays(1)),
+            "Invitations that a user who is no administrator creates from a client",
+            "`resource-constraint`.");
+
     private static final String NODE_PREFIX = "urn:xmpp:invite#";
     private static final String USERNAME = "username";
     private static final String SUBSCRIPTION = "roster-subscription";
@@ -54,11 +63,20 @@ final class InvitationAdHocCommands {
         }
     }
 
-    InvitationAdHocCommands(FeatureContext context, InvitationStore store) {
+    private final NodeParts parts;
+
+    /** Supplies the HTTPS origin for links that the users of a domain pass on, or null if HTTPS is off. */
+    interface LinkOrigin {
+        @Nullable
+        String of(String domain);
+    }
+
+    InvitationAdHocCommands(FeatureContext context, InvitationStore store, NodeParts parts) {
+        this.parts = parts;
         this.context = context;
         this.services = context.services();
         this.store = store;
-        this.rate = new KeyedRateLimiter(LimitedRate.INVITATIONS, services.timers()::nanos);
+        this.rate = new KeyedRateLimiter(INVITATIONS, services.timers()::nanos);
     }
 
     List<AdHocCommand> all() {
@@ -145,7 +163,7 @@ final class InvitationAdHocCommands {
     private DataForm result(Invitation invitation, String token) {
         List<Field> fields = new ArrayList<>();
         fields.add(Field.of(Field.Kind.TEXT_SINGLE, "uri", "Link for XMPP apps", invitation.uri(token)));
-        String origin = services.services().files().linkOrigin(invitation.domain());
+        String origin = parts.findOr(LinkOrigin.class, domain -> null).of(invitation.domain());
         if (origin != null) {
             fields.add(
                     Field.of(Field.Kind.TEXT_SINGLE, "landing-url", "Web link", InvitationRoute.link(origin, token)));

@@ -18,17 +18,20 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.task.ClusterTask;
 import org.trestle.feature.register.RegisterFeature;
 import org.trestle.feature.roster.RosterFeature;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Registers invitation and reset links with the node. */
 public final class InvitationCapability {
     /** Backups omit the links, because a restore would otherwise revive those that were used or revoked since. */
     public static final Capability DECLARATION = Capability.builder()
-            .featureAfter(RosterFeature.class, RegisterFeature.class, InvitationFeature::new)
+            .feature((earlier, parts) -> new InvitationFeature(
+                    Capability.find(earlier, RosterFeature.class),
+                    Capability.find(earlier, RegisterFeature.class),
+                    parts))
             .commands(InvitationCommands::definitions)
             .table(InvitationStore.TABLE, LIVE_STATE)
             .table(InvitationStore.ACCOUNTS, LIVE_STATE)
             .access(InvitationCapability::grantsOf, InvitationStore.TABLE, InvitationStore.ACCOUNTS)
+            .limits(() -> List.of(InvitationAdHocCommands.INVITATIONS, InvitationRedeemer.INVALID_INVITATIONS))
             .build();
 
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(10);
@@ -68,12 +71,7 @@ public final class InvitationCapability {
         NodeHooks hooks = node.hooks();
         hooks.addCommands(InvitationCommands.definitions(), new InvitationCommands(node, store, origin));
         hooks.addRoute(new InvitationRoute(new InvitationRedeemer(cluster, node.accounts(), store, node.timers())));
-        hooks.addFileTransfer(new FileTransferEndpoints() {
-            @Override
-            public @Nullable String linkOrigin(String domain) {
-                return origin.apply(domain);
-            }
-        });
+        hooks.parts().provide(InvitationAdHocCommands.LinkOrigin.class, origin::apply);
         InvitationStore confirmed = new InvitationStore(cluster, node.accounts(), node.timers()::confirmedNow);
         ClusterTask cleanup = new ClusterTask(
                 cluster,

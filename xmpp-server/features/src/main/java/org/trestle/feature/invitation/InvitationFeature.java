@@ -1,6 +1,7 @@
 package org.trestle.feature.invitation;
 
 import java.util.List;
+import org.trestle.admin.capability.NodeParts;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.cluster.api.Change;
@@ -20,8 +21,10 @@ final class InvitationFeature implements Feature {
 
     private final RosterFeature rosters;
     private final RegisterFeature registration;
+    private final NodeParts parts;
 
-    InvitationFeature(RosterFeature rosters, RegisterFeature registration) {
+    InvitationFeature(RosterFeature rosters, RegisterFeature registration, NodeParts parts) {
+        this.parts = parts;
         this.rosters = rosters;
         this.registration = registration;
     }
@@ -62,6 +65,6 @@ final class InvitationFeature implements Feature {
                     ? InvitationStore.consume(Change.of(), stored).build()
                     : null;
         });
-        new InvitationAdHocCommands(context, store).all().forEach(context::command);
+        new InvitationAdHocCommands(context, store, parts).all().forEach(context::command);
     }
 }

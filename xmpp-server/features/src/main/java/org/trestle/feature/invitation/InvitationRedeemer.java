@@ -1,5 +1,6 @@
 package org.trestle.feature.invitation;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -11,14 +12,15 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.groups.GroupStore;
@@ -27,7 +29,13 @@ import org.trestle.feature.roster.RosterImport;
 import org.trestle.protocol.jid.BareJid;
 
 /** Checks tokens, and creates the account or sets the password of a link, for XMPP clients and the landing page. Thread-safe. */
-final class InvitationRedeemer {
+public final class InvitationRedeemer {
+    public static final LimitedRate INVALID_INVITATIONS = new LimitedRate(
+            "invalid-invitations",
+            RateLimit.oneEvery(Duration.ofSeconds(30), 20),
+            "Invalid invitation and reset links per network, on the landing page and again on client streams",
+            "Status 429, or `resource-constraint`.");
+
     private static final Logger LOG = LoggerFactory.getLogger(InvitationRedeemer.class);
 
     private final Tables tables;
@@ -75,7 +83,7 @@ final class InvitationRedeemer {
         this.accounts = accounts;
         this.store = store;
         this.rosters = new RosterImport(tables);
-        this.invalidTokens = new KeyedRateLimiter(LimitedRate.INVALID_INVITATIONS, timers::nanos);
+        this.invalidTokens = new KeyedRateLimiter(INVALID_INVITATIONS, timers::nanos);
     }
 
     /** Returns the link of a token that a client in this network has presented. */
@@ -162,7 +170,7 @@ final class InvitationRedeemer {
         }
         String contact = invitation.contact();
         if (accounts.hasExternalSource(invitation.domain())
-                || (contact != null && !tables.admits(LimitedResource.STATE_ACCOUNTS, Priority.ANONYMOUS))) {
+                || (contact != null && !tables.admits(StateBudgets.STATE_ACCOUNTS, Priority.ANONYMOUS))) {
             throw new RefusedException(Refusal.NOT_AVAILABLE);
         }
         Change.Builder change = InvitationStore.consume(Change.of(), stored);

@@ -20,12 +20,12 @@ import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.auth.accounts.LoginCredential;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
@@ -149,7 +149,7 @@ final class InvitationStore {
         // Links share their memory with the operator's settings, so users may fill only the smallest share of it.
         boolean full = invitation.kind().addsContact()
                 ? tables.size(TABLE) >= MAX_INVITATIONS_FOR_USERS
-                        || !tables.admits(LimitedResource.STATE_SETTINGS, Priority.UNAUTHENTICATED)
+                        || !tables.admits(StateBudgets.STATE_SETTINGS, Priority.UNAUTHENTICATED)
                 : tables.size(TABLE) >= MAX_INVITATIONS;
         if (full) {
             throw new AccountException(

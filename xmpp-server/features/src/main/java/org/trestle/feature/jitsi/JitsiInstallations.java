@@ -1,10 +1,12 @@
 package org.trestle.feature.jitsi;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
@@ -41,6 +43,20 @@ public final class JitsiInstallations {
     /** Returns all installations, sorted by domain. */
     public static List<JitsiInstallation> all(Tables tables) {
         return tables.rows(TABLE).stream().map(JitsiInstallation::decode).toList();
+    }
+
+    public static List<ReservedDomain> reservedDomains(Tables tables) {
+        List<ReservedDomain> reserved = new ArrayList<>();
+        for (JitsiInstallation each : all(tables)) {
+            String release = "xmpp jitsi disable " + each.domain();
+            for (String label : List.of("auth", "guest", "recorder", "hidden")) {
+                reserved.add(
+                        new ReservedDomain(each.service(label), ReservedDomain.Use.ACCOUNTS, "Jitsi Meet", release));
+            }
+            reserved.add(new ReservedDomain(each.rooms(), ReservedDomain.Use.MEETINGS, "Jitsi Meet", release));
+            reserved.add(new ReservedDomain(each.breweries(), ReservedDomain.Use.ROOMS, "Jitsi Meet", release));
+        }
+        return reserved;
     }
 
     /** Returns the installation of a domain, or null if it has none. */

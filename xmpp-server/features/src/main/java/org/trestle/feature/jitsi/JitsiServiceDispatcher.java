@@ -1,5 +1,6 @@
 package org.trestle.feature.jitsi;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.PrincipalClass;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.feature.muc.Rooms;
@@ -38,7 +40,13 @@ import org.trestle.xmpp.session.UserSession;
  * <p>A small request can rewrite a large record, so it is charged by the size of that record. This node handles one
  * request per sender and per meeting at a time, because concurrent ones would conflict and be committed many times.
  */
-final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
+public final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
+    public static final LimitedRate MEETING_DATA_BYTES = new LimitedRate(
+            "meeting-data-bytes",
+            new RateLimit(8L << 20, Duration.ofSeconds(16)),
+            "Requests of a principal to Jitsi Meet's services, such as polls. Each counts as its size, 1 KiB and the record that it may rewrite. Each class of free identities may use four times as much.",
+            "`resource-constraint`.");
+
     private static final Logger LOG = LoggerFactory.getLogger(JitsiServiceDispatcher.class);
     private static final StanzaError NOT_IN_MEETING =
             StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting");
@@ -58,8 +66,8 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
 
     JitsiServiceDispatcher(JitsiServiceContext meetings, List<JitsiService> services, StanzaRouter router) {
         this.meetings = meetings;
-        this.rate = new KeyedRateLimiter(LimitedRate.MEETING_DATA_BYTES, meetings.timers()::nanos)
-                .withClassTotal(LimitedRate.MEETING_DATA_BYTES.limit().times(CLASS_TOTAL_FACTOR));
+        this.rate = new KeyedRateLimiter(MEETING_DATA_BYTES, meetings.timers()::nanos)
+                .withClassTotal(MEETING_DATA_BYTES.limit().times(CLASS_TOTAL_FACTOR));
         this.installations = meetings.installations();
         this.rooms = meetings.rooms();
         this.services = services;

@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.auth.accounts.ExternalPasswordVerifier;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.groups.SharedRosterSync;
@@ -41,7 +42,7 @@ public final class LdapCapability {
 
         NodeHooks hooks = node.hooks();
         hooks.add(new LdapCommands(cluster, ldap, node.settings()::domainNames));
-        hooks.addPasswordVerifier(ldap);
+        hooks.parts().provide(ExternalPasswordVerifier.class, ldap);
         hooks.addAlarms(ldap);
         hooks.addSecrets(new LdapSettingsStore(cluster.tables())::secrets);
     }

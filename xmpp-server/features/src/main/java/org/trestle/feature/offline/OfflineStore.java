@@ -23,6 +23,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
@@ -34,7 +35,12 @@ import org.trestle.xmpp.endpoint.StanzaSource;
  * Stores offline messages, one per row. The key is the account, a slash and the message's stanza ID. A message is
  * therefore not stored twice if it is rerouted from the queue of a failed session. Thread-safe.
  */
-final class OfflineStore {
+public final class OfflineStore {
+    public static final LimitedResource OFFLINE_ANONYMOUS = LimitedResource.bytes(
+            "offline-anonymous",
+            "offline messages of anonymous users and guests",
+            "wait for the recipients to log in, or " + LimitedResource.MORE_HEAP);
+
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "offline";
 
     private static final int ROW_OVERHEAD_BYTES = 300;
@@ -97,8 +103,8 @@ final class OfflineStore {
         this.limits = limits;
         this.stored = registry.counter("xmpp.offline.stored");
         this.refused = registry.counter("xmpp.offline.refused");
-        this.temporaryRefusals = ResourceBudget.observe(
-                LimitedResource.OFFLINE_ANONYMOUS, temporaryBytes::get, this::temporaryLimit, registry);
+        this.temporaryRefusals =
+                ResourceBudget.observe(OFFLINE_ANONYMOUS, temporaryBytes::get, this::temporaryLimit, registry);
     }
 
     /**
@@ -182,7 +188,7 @@ final class OfflineStore {
     }
 
     private long temporaryLimit() {
-        long share = tables.use(LimitedResource.STATE_MESSAGES).limit();
+        long share = tables.use(StateBudgets.STATE_MESSAGES).limit();
         return (share == 0 ? limits.total() : Math.min(share, limits.total())) / 100 * OfflineLimits.RESTRICTED_PERCENT;
     }
 
@@ -260,8 +266,7 @@ final class OfflineStore {
         Size size = size(quota.account(), value);
         // Omit the offline copy if a storage limit is reached. If the replicated state were full, adding the copy would
         // cause the caller's whole change to be rejected.
-        if (!tables.admits(LimitedResource.STATE_MESSAGES, Priority.ANONYMOUS)
-                || reserve(quota, size) != Capacity.YES) {
+        if (!tables.admits(StateBudgets.STATE_MESSAGES, Priority.ANONYMOUS) || reserve(quota, size) != Capacity.YES) {
             return null;
         }
         String key = account + "/" + id;

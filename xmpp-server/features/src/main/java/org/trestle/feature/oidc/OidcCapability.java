@@ -3,9 +3,11 @@ package org.trestle.feature.oidc;
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
+import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.web.login.SingleSignOn;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
@@ -26,6 +28,7 @@ public final class OidcCapability {
             .alarmCheckedByDoctor(
                     PersonConfirmer.SUSPENSIONS_HELD,
                     "The OpenID provider has refused many people at once, and their suspension needs confirmation.")
+            .limits(() -> List.of(SignInRoute.SINGLE_SIGN_ON_REQUESTS, SessionRoute.DEVICE_PASSWORDS))
             .build();
 
     private OidcCapability() {}
@@ -75,7 +78,7 @@ public final class OidcCapability {
                 uses.journal(),
                 node.timers()));
         hooks.addRoute(new SessionRoute(settings, sessions, grants, accounts.devicePasswordStore(), node.timers()));
-        hooks.setSingleSignOn(sessions);
+        hooks.parts().provide(SingleSignOn.class, sessions);
         hooks.addAlarms(providers);
         hooks.addAlarms(confirmer);
         hooks.addSecrets(settings::secrets);

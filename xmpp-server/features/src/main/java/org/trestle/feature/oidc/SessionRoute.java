@@ -1,6 +1,7 @@
 package org.trestle.feature.oidc;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -16,6 +17,7 @@ import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
@@ -26,7 +28,13 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 
 /** Serves {@code /api/sso}, through which the pages read their session, sign out, and manage device passwords. */
-final class SessionRoute implements JsonRoute {
+public final class SessionRoute implements JsonRoute {
+    public static final LimitedRate DEVICE_PASSWORDS = new LimitedRate(
+            "device-passwords",
+            RateLimit.oneEvery(Duration.ofMinutes(1), 30),
+            "New device passwords per account",
+            "Status 429.");
+
     private static final String SESSION = "/api/sso/session";
     private static final String SIGN_OUT = "/api/sso/sign-out";
     private static final String PASSWORDS = "/api/sso/passwords";
@@ -58,7 +66,7 @@ final class SessionRoute implements JsonRoute {
         this.sessions = sessions;
         this.grants = grants;
         this.passwords = passwords;
-        this.issued = new KeyedRateLimiter(LimitedRate.DEVICE_PASSWORDS, timers::nanos);
+        this.issued = new KeyedRateLimiter(DEVICE_PASSWORDS, timers::nanos);
     }
 
     /** The session's cookie is the proof that a request carries. */

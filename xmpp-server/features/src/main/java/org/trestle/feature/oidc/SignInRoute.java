@@ -21,6 +21,7 @@ import org.trestle.base.budget.ConcurrencyLimiter;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
@@ -37,7 +38,13 @@ import org.trestle.xmpp.stream.LoginListener;
  * Serves the two steps of the authorization code flow: the redirect to the provider, and the return from it. The browser keeps
  * the state between them, so it may return to any node that has the same host name.
  */
-final class SignInRoute implements HttpRoute {
+public final class SignInRoute implements HttpRoute {
+    public static final LimitedRate SINGLE_SIGN_ON_REQUESTS = new LimitedRate(
+            "single-sign-on-requests",
+            RateLimit.oneEvery(Duration.ofSeconds(1), 200),
+            "Redirects to the OpenID provider and returns from it, per network",
+            "The page asks the person to try again later.");
+
     static final String START = "/sso/start";
     static final String CALLBACK = "/sso/callback";
 
@@ -83,7 +90,7 @@ final class SignInRoute implements HttpRoute {
         this.pendingCookie =
                 new EncryptedCookie("__Host-trestle-sso-pending", "Lax", MAX_SIGN_IN_TIME, clusterKey, timers::now);
         this.trials = new TrialLinks(clusterKey, timers);
-        this.requests = new KeyedRateLimiter(LimitedRate.SINGLE_SIGN_ON_REQUESTS, timers::nanos);
+        this.requests = new KeyedRateLimiter(SINGLE_SIGN_ON_REQUESTS, timers::nanos);
     }
 
     @Override

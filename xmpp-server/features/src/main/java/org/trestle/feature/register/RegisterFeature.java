@@ -1,5 +1,6 @@
 package org.trestle.feature.register;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -12,11 +13,12 @@ import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
@@ -41,6 +43,12 @@ import org.trestle.xmpp.stream.UnauthenticatedClient;
  * registered with an invitation, or at a limited rate per address if the operator has enabled that.
  */
 public final class RegisterFeature implements Feature {
+    public static final LimitedRate REGISTRATIONS = new LimitedRate(
+            "registrations",
+            new RateLimit(5, Duration.ofHours(1)),
+            "In-band registrations per network",
+            "The registration is refused.");
+
     /** Whether anyone may register. Registration is disabled if the row is absent. */
     public static final ClusterWideSetting<Boolean> ENABLED = ClusterWideSetting.flag("registration");
 
@@ -248,7 +256,7 @@ public final class RegisterFeature implements Feature {
 
         private NewAccounts(FeatureServices services) {
             this.services = services;
-            this.rate = new KeyedRateLimiter(LimitedRate.REGISTRATIONS, services.timers()::nanos);
+            this.rate = new KeyedRateLimiter(REGISTRATIONS, services.timers()::nanos);
         }
 
         private CompletionStage<Stanza> answer(String domain, Iq request, UnauthenticatedClient client) {
@@ -280,7 +288,7 @@ public final class RegisterFeature implements Feature {
             if (services.accounts().exists(jid) || (tokens != null && tokens.isReserved(jid))) {
                 return done(refusal(request, StanzaError.of(Condition.CONFLICT, "this name is taken")));
             }
-            if (!services.cluster().tables().admits(LimitedResource.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
+            if (!services.cluster().tables().admits(StateBudgets.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
                 return done(refusal(
                         request,
                         StanzaError.of(

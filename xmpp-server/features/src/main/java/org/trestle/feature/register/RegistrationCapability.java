@@ -1,5 +1,6 @@
 package org.trestle.feature.register;
 
+import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 
@@ -9,6 +10,7 @@ public final class RegistrationCapability {
             .feature(RegisterFeature::new)
             .commands(RegistrationCommands::definitions)
             .metric("xmpp.registration.refused", "In-band registrations refused by the rate limit.")
+            .limits(() -> List.of(RegisterFeature.REGISTRATIONS))
             .build();
 
     private RegistrationCapability() {}

@@ -4,6 +4,7 @@ import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
@@ -39,6 +40,7 @@ public final class TurnCapability {
             .metric(
                     "turn.sockets",
                     "Events on the relay's sockets, such as refused connections and lost datagrams, by `event`.")
+            .limits(() -> List.of(TurnMeters.TURN_CONNECTIONS, TurnMeters.TURN_BUFFERS, TurnMeters.TURN_ALLOCATIONS))
             .build();
 
     private TurnCapability() {}

@@ -24,6 +24,15 @@ import org.trestle.turn.relay.Transport;
 
 /** Exposes the relay's counters as meters. The counters restart at zero when the relay restarts. */
 public final class TurnMeters implements AutoCloseable {
+    public static final LimitedResource TURN_CONNECTIONS = LimitedResource.count(
+            "turn-connections",
+            "TURN connections",
+            "raise trestle.turn.limits.connections, or " + LimitedResource.HOSTILE_PEERS);
+    public static final LimitedResource TURN_BUFFERS =
+            LimitedResource.bytes("turn-buffers", "the buffers of TURN connections", LimitedResource.HOSTILE_PEERS);
+    public static final LimitedResource TURN_ALLOCATIONS = LimitedResource.count(
+            "turn-allocations", "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays");
+
     private final TurnService turn;
     private final MeterRegistry registry;
     private final List<Meter> meters = new ArrayList<>();
@@ -66,14 +75,14 @@ public final class TurnMeters implements AutoCloseable {
     private void budgets() {
         NetLimits limits = RelayHeapLimit.limits(turn.config());
         budget(
-                LimitedResource.TURN_CONNECTIONS,
+                TURN_CONNECTIONS,
                 turn::connections,
                 limits.maxConnections(),
                 NetCounters.Count.REFUSED_TOTAL,
                 NetCounters.Count.DISPLACED);
-        budget(LimitedResource.TURN_BUFFERS, turn::bufferedBytes, limits.bufferBytes(), NetCounters.Count.SHED);
+        budget(TURN_BUFFERS, turn::bufferedBytes, limits.bufferBytes(), NetCounters.Count.SHED);
         budget(
-                LimitedResource.TURN_ALLOCATIONS,
+                TURN_ALLOCATIONS,
                 () -> Arrays.stream(Transport.values())
                         .mapToLong(turn::allocations)
                         .sum(),

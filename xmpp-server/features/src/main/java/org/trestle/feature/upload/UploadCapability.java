@@ -5,20 +5,23 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.feature.upload.catalog.SlotIssuer;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
+import org.trestle.feature.upload.http.UploadRoute;
 import org.trestle.feature.upload.storage.S3BucketProvider;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Registers HTTP upload (XEP-0363) with the node. */
 public final class UploadCapability {
     public static final Capability DECLARATION = Capability.builder()
-            .feature(UploadFeature::new)
+            .feature((earlier, parts) -> new UploadFeature(parts))
             .commands(UploadCommands::definitions)
             .table("upload-policy", CONFIGURATION)
             // A rollback must not disconnect the bucket that holds the uploaded files.
@@ -40,6 +43,7 @@ public final class UploadCapability {
             .alarm(
                     UploadDiagnostics.S3_UNAVAILABLE,
                     "A node cannot use the S3 bucket for uploads. New files stay on the nodes' disks meanwhile.")
+            .limits(() -> List.of(SlotIssuer.UPLOAD_STORAGE, UploadRoute.FILE_TRANSFERS))
             .build();
 
     private UploadCapability() {}
@@ -59,17 +63,14 @@ public final class UploadCapability {
 
         NodeHooks hooks = node.hooks();
         hooks.add(new UploadCommands(uploads, diagnostics));
-        hooks.addFileTransfer(new FileTransferEndpoints() {
-            @Override
-            public @Nullable Uploads uploads() {
-                return uploads.isOffered() ? uploads : null;
-            }
-        });
+        hooks.parts().provide(UploadService.class, uploads);
         hooks.addRoute(uploads.route());
         hooks.addAlarms(diagnostics);
         hooks.addBackupSection(new UploadBackup(uploads));
-        hooks.addFileCopies(
-                new NodeHooks.FileCopies(uploads::soleCopies, uploads::countDamagedCopies, uploads::filesInOneSite));
+        hooks.parts()
+                .provide(
+                        FileCopies.class,
+                        new FileCopies(uploads::soleCopies, uploads::countDamagedCopies, uploads::filesInOneSite));
         hooks.addSecrets(new UploadSettingsStore(node.cluster().tables())::secrets);
     }
 

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.NodeParts;
 import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.protocol.form.DataForm;
@@ -14,17 +15,28 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
 
 /** Implements service discovery and slot requests of XEP-0363 at the {@code upload} subdomain of each local domain. */
 public final class UploadFeature implements Feature {
-    private static final String NAMESPACE = FileTransferEndpoints.Uploads.NAMESPACE;
+    private static final String NAMESPACE = Namespaces.HTTP_UPLOAD;
+
+    private final NodeParts parts;
+
+    public UploadFeature(NodeParts parts) {
+        this.parts = parts;
+    }
+
+    private @Nullable UploadService offered() {
+        UploadService uploads = parts.find(UploadService.class);
+        return uploads != null && uploads.isOffered() ? uploads : null;
+    }
 
     @Override
     public ImplementedSpecification info() {
@@ -33,15 +45,14 @@ public final class UploadFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FileTransferEndpoints files = context.services().services().files();
         SubdomainService.install(
                 context,
                 "upload",
                 NAMESPACE,
                 true,
-                () -> describe(files.uploads()),
+                () -> describe(offered()),
                 (request, owner) -> requestSlot(
-                        files.uploads(),
+                        offered(),
                         request,
                         owner,
                         owner instanceof DomainJid
@@ -51,11 +62,11 @@ public final class UploadFeature implements Feature {
                 new CredentialRevocations(context.services().cluster().tables());
         context.privileges().onBehalfOfUser(NAMESPACE, request -> {
             Jid user = Objects.requireNonNull(request.iq().from());
-            requestSlot(files.uploads(), request, user, credentials.issue(user.toString(), ""));
+            requestSlot(offered(), request, user, credentials.issue(user.toString(), ""));
         });
     }
 
-    private static @Nullable DiscoInfo describe(FileTransferEndpoints.@Nullable Uploads uploads) {
+    private static @Nullable DiscoInfo describe(@Nullable UploadService uploads) {
         return uploads == null
                 ? null
                 : new DiscoInfo(
@@ -68,10 +79,7 @@ public final class UploadFeature implements Feature {
     }
 
     private static void requestSlot(
-            FileTransferEndpoints.@Nullable Uploads uploads,
-            IqRequest request,
-            Jid owner,
-            @Nullable LoginCredential credential) {
+            @Nullable UploadService uploads, IqRequest request, Jid owner, @Nullable LoginCredential credential) {
         Element element = request.element();
         String filename = element.attribute("filename");
         String size = String.valueOf(element.attribute("size")).strip();
@@ -108,7 +116,7 @@ public final class UploadFeature implements Feature {
                         .build());
     }
 
-    private static Element element(FileTransferEndpoints.Slot slot) {
+    private static Element element(UploadService.Slot slot) {
         Element header = Element.of("header", NAMESPACE)
                 .attribute("name", "Authorization")
                 .text(slot.authorization())

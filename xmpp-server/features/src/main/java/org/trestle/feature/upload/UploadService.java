@@ -27,10 +27,12 @@ import org.trestle.feature.upload.storage.UploadMaintenance;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** The upload service of one node. Thread-safe. */
-public final class UploadService implements FileTransferEndpoints.Uploads, AutoCloseable {
+public final class UploadService implements AutoCloseable {
+    /** The permission to upload one file. The PUT request must carry {@code authorization} in the header of that name. */
+    public record Slot(String url, String authorization) {}
+
     /** The subdirectory of the data directory that holds this node's copies. */
     public static final String DIRECTORY = "uploads";
 
@@ -145,17 +147,21 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
         return whyNotOffered() == null;
     }
 
-    @Override
     public long maxFileBytes() {
         return settings.policy().maxFileBytes();
     }
 
-    @Override
-    public CompletionStage<FileTransferEndpoints.Slot> reserve(
+    /**
+     * Reserves space for a file that is no larger than {@link #maxFileBytes}. The slot ends with the credential. A stage that fails with
+     * a {@code StanzaErrorException} carries the error for the client.
+     *
+     * @param owner the bare JID of an account, or the domain of a gateway
+     */
+    public CompletionStage<Slot> reserve(
             Jid owner, LoginCredential credential, String filename, long size, @Nullable String contentType) {
         String origin = origin();
         return slots.issue(owner, credential, filename, size, contentType)
-                .thenApply(slot -> new FileTransferEndpoints.Slot(
+                .thenApply(slot -> new Slot(
                         origin + slot.path(), UploadRoute.authorization((UploadRecord.Reserved) slot.state())));
     }
 

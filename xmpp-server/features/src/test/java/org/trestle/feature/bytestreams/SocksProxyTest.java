@@ -36,6 +36,7 @@ import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
+import org.trestle.feature.bytestreams.SocksProxy.Login;
 import org.trestle.feature.upload.InMemoryMembers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
@@ -44,8 +45,6 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
-import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 
 /** Tests the proxy with real sockets on three nodes. */
 @Tag("slow")
@@ -69,7 +68,7 @@ final class SocksProxyTest {
             nodes.add(members.add());
             proxies.add(new SocksProxy(
                     nodes.get(i),
-                    outside -> new FileTransferEndpoints.StreamHost("localhost", 1),
+                    outside -> new SocksProxy.StreamHost("localhost", 1),
                     members,
                     new SimpleMeterRegistry()));
             SharedPort.Settings settings = new SharedPort.Settings(

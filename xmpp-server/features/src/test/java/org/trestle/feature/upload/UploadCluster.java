@@ -21,14 +21,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.LoginCredential;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.feature.upload.http.UploadRoute;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.operations.web.TestHttpServer;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.store.blob.BlobStore;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Upload services on real HTTP ports and directories. A directory with a switch for outages is the bucket. */
 final class UploadCluster implements AutoCloseable {
@@ -65,8 +64,7 @@ final class UploadCluster implements AutoCloseable {
             service.maintenance.start();
         }
 
-        FileTransferEndpoints.Slot slot(BareJid account, String name, long size, @Nullable String type)
-                throws Exception {
+        UploadService.Slot slot(BareJid account, String name, long size, @Nullable String type) throws Exception {
             return service.reserve(account, LoginCredential.UNRECORDED, name, size, type)
                     .toCompletableFuture()
                     .get(1, TimeUnit.MINUTES);
@@ -81,7 +79,7 @@ final class UploadCluster implements AutoCloseable {
                     HttpResponse.BodyHandlers.ofByteArray());
         }
 
-        int put(FileTransferEndpoints.Slot slot, byte[] content) throws Exception {
+        int put(UploadService.Slot slot, byte[] content) throws Exception {
             return send("PUT", slot.url(), content, "Authorization", slot.authorization())
                     .statusCode();
         }
@@ -92,7 +90,7 @@ final class UploadCluster implements AutoCloseable {
 
         /** Uploads a file of Alice, and returns its path. */
         String upload(String name, @Nullable String type, byte[] content) throws Exception {
-            FileTransferEndpoints.Slot slot = slot(ALICE, name, content.length, type);
+            UploadService.Slot slot = slot(ALICE, name, content.length, type);
             assertEquals(201, put(slot, content));
             return slot.url();
         }
@@ -118,7 +116,7 @@ final class UploadCluster implements AutoCloseable {
 
         double transfers() {
             return metrics.get(ResourceBudget.USED_METER)
-                    .tag(ResourceBudget.TAG, LimitedResource.FILE_TRANSFERS.id())
+                    .tag(ResourceBudget.TAG, UploadRoute.FILE_TRANSFERS.id())
                     .gauge()
                     .value();
         }

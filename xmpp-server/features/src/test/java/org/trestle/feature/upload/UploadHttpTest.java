@@ -38,7 +38,6 @@ import org.trestle.operations.web.TestHttpServer;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Tests slots, quotas and the HTTP behavior of uploads on one node. */
 @Tag("slow")
@@ -64,7 +63,7 @@ final class UploadHttpTest {
         return response.headers().firstValue(name).orElse("");
     }
 
-    private static byte[] putHead(FileTransferEndpoints.Slot slot, long size, String more) {
+    private static byte[] putHead(UploadService.Slot slot, long size, String more) {
         return ("PUT " + slot.url() + " HTTP/1.1\r\nHost: a\r\nAuthorization: " + slot.authorization()
                         + "\r\nContent-Length: " + size + "\r\n" + more + "\r\n")
                 .getBytes(UTF_8);
@@ -78,7 +77,7 @@ final class UploadHttpTest {
     void aSlotEndsWithItsCredentialAndAStoredFileStays() throws Exception {
         CredentialRevocations revocations = new CredentialRevocations(node.member.tables());
         String alice = UploadCluster.ALICE.toString();
-        List<FileTransferEndpoints.Slot> slots = new ArrayList<>();
+        List<UploadService.Slot> slots = new ArrayList<>();
         for (String device : List.of("phone", "phone", "phone", "desk")) {
             slots.add(node.service
                     .reserve(UploadCluster.ALICE, revocations.issue(alice, device), "a", 2, null)
@@ -106,7 +105,7 @@ final class UploadHttpTest {
         CredentialRevocations revocations = new CredentialRevocations(tables);
         String alice = UploadCluster.ALICE.toString();
 
-        FileTransferEndpoints.Slot slot = node.service
+        UploadService.Slot slot = node.service
                 .reserve(UploadCluster.ALICE, revocations.issue(alice, "phone"), "a", 2, null)
                 .toCompletableFuture()
                 .join();
@@ -213,7 +212,7 @@ final class UploadHttpTest {
 
     @Test
     void admitsBrowsersOfOtherOrigins() throws Exception {
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 1, null);
+        UploadService.Slot slot = node.slot(ALICE, "a", 1, null);
         HttpResponse<byte[]> preflight =
                 node.send("OPTIONS", slot.url(), new byte[0], "Origin", "https://chat.example");
         assertTrue(header(preflight, "Access-Control-Allow-Methods").contains("PUT"));
@@ -229,12 +228,12 @@ final class UploadHttpTest {
 
     @Test
     void acceptsASlotOnceWithItsTokenAndItsSize() throws Exception {
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 10, null);
+        UploadService.Slot slot = node.slot(ALICE, "a", 10, null);
         assertEquals(403, node.send("PUT", slot.url(), content(10)).statusCode());
         assertEquals(
                 403,
                 node.put(
-                        new FileTransferEndpoints.Slot(
+                        new UploadService.Slot(
                                 slot.url(), node.slot(ALICE, "a", 10, null).authorization()),
                         content(10)));
         assertEquals(413, node.put(slot, content(11)));
@@ -247,7 +246,7 @@ final class UploadHttpTest {
 
     @Test
     void ofTwoOverlappingUploadsToOneSlotOnlyTheFirstToFinishCounts() throws Exception {
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 10, null);
+        UploadService.Slot slot = node.slot(ALICE, "a", 10, null);
         try (Socket late = node.connect()) {
             late.getOutputStream().write(putHead(slot, 10, "Expect: 100-continue\r\n"));
             assertEquals("HTTP/1.1 100", statusLine(late));
@@ -260,7 +259,7 @@ final class UploadHttpTest {
 
     @Test
     void anInterruptedUploadLeavesNothingAndCanBeRepeated() throws Exception {
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 500_000, null);
+        UploadService.Slot slot = node.slot(ALICE, "a", 500_000, null);
         try (Socket socket = node.connect()) {
             socket.getOutputStream().write(putHead(slot, 500_000, ""));
             socket.getOutputStream().write(new byte[200_000]);
@@ -277,7 +276,7 @@ final class UploadHttpTest {
     @Test
     void aSlowUploadOutlivesItsSlot() throws Exception {
         int piece = 100_000;
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 4L * piece, null);
+        UploadService.Slot slot = node.slot(ALICE, "a", 4L * piece, null);
         try (Socket socket = node.connect()) {
             socket.getOutputStream().write(putHead(slot, 4L * piece, ""));
             socket.getOutputStream().write(new byte[piece]);
@@ -308,7 +307,7 @@ final class UploadHttpTest {
                 new HttpLimits(100, 100, 8192, 16_384, 1 << 20, Duration.ofSeconds(20), Duration.ofSeconds(2));
         // The file is uploaded through the node's usual port, where a pause of this process is not a timeout.
         String path = node.upload("a", null, new byte[size]);
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "b", 10, null);
+        UploadService.Slot slot = node.slot(ALICE, "b", 10, null);
         try (TestHttpServer impatient = new TestHttpServer(limits, node.service.route());
                 Socket reader = node.connect(impatient);
                 Socket writer = node.connect(impatient)) {
@@ -330,7 +329,7 @@ final class UploadHttpTest {
     void enforcesQuotasAndFreesThemAsSlotsAndFilesExpire() throws Exception {
         node.service.settings.save(new UploadPolicy(true, "", 1000, 2000, 3000, Duration.ofDays(1)));
         String path = node.upload("a", null, content(1000));
-        FileTransferEndpoints.Slot unused = node.slot(ALICE, "b", 1000, null);
+        UploadService.Slot unused = node.slot(ALICE, "b", 1000, null);
         StanzaError own = refusal(ALICE);
         assertEquals(StanzaError.Type.WAIT, own.type());
         assertEquals(
@@ -361,7 +360,7 @@ final class UploadHttpTest {
     void aFullDiskRefusesUploadsRaisesAnAlarmAndStillServes() throws Exception {
         String path = node.upload("a", null, content(10));
         node.freeBytes = 5;
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "b", 10, null);
+        UploadService.Slot slot = node.slot(ALICE, "b", 10, null);
         assertEquals(507, node.put(slot, content(10)));
         cluster.await("the alarm is raised", () -> node.alarms().equals(List.of(UploadDiagnostics.UPLOAD_DISK_FULL)));
         assertEquals(200, node.get(path).statusCode());

@@ -40,6 +40,11 @@ import org.trestle.net.peer.ConnectionPeer;
  * cannot occupy all slots.
  */
 public final class ConcurrentHandshakeLimiter {
+    public static final LimitedResource HANDSHAKES = LimitedResource.count(
+            "handshakes",
+            "logins in progress",
+            "spread the clients over more nodes or processors; refused clients retry");
+
     private static final long SWEEP_MILLIS = 50;
 
     /**
@@ -104,8 +109,8 @@ public final class ConcurrentHandshakeLimiter {
             queues.put(preference, new HandshakeQueue(limits.queued()));
         }
         this.loginDuration = LatencyHistogram.timer("xmpp.login.duration", registry);
-        this.refused = ResourceBudget.observe(
-                LimitedResource.HANDSHAKES, this::used, () -> (long) limits.slots() + limits.queued(), registry);
+        this.refused =
+                ResourceBudget.observe(HANDSHAKES, this::used, () -> (long) limits.slots() + limits.queued(), registry);
     }
 
     /**

@@ -1,7 +1,6 @@
 package org.trestle.net.admission;
 
 import java.time.Duration;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.NodeMemory;
 
 /**
@@ -40,7 +39,7 @@ public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
         int pending = (int) Math.min(
                 50_000,
                 Math.min(
-                        LimitedResource.PENDING_CONNECTIONS.heapBytes() / HEAP_BYTES_PER_CONNECTION,
+                        PendingConnections.PENDING_CONNECTIONS.heapBytes() / HEAP_BYTES_PER_CONNECTION,
                         NodeMemory.directPercent(12) / DIRECT_BYTES_PER_CONNECTION));
         return new HandshakeLimits(
                 Math.min(256 * processors, pending / 4),

@@ -20,6 +20,12 @@ import org.trestle.base.budget.ResourceBudget;
  * progress, the new one is refused instead, so that no login work is wasted.
  */
 public final class PendingConnections {
+    public static final LimitedResource PENDING_CONNECTIONS = LimitedResource.count(
+                    "pending-connections",
+                    "connections that have not logged in",
+                    "block the source of the connections, or " + LimitedResource.MORE_HEAP)
+            .withHeap(4, 3);
+
     /**
      * How long a connection is protected from being closed to make room for a new one, after its login has made
      * progress. Progress means that the login was queued or allowed to start, or that the peer authenticated.
@@ -39,7 +45,7 @@ public final class PendingConnections {
     PendingConnections(int limit, LongSupplier nanos, MeterRegistry registry) {
         this.limit = limit;
         this.nanos = nanos;
-        this.shed = ResourceBudget.observe(LimitedResource.PENDING_CONNECTIONS, this::size, this::limit, registry);
+        this.shed = ResourceBudget.observe(PENDING_CONNECTIONS, this::size, this::limit, registry);
     }
 
     /** Reduces a limit per address so that one address leaves most of {@code total} to the others. */

@@ -15,6 +15,14 @@ import org.trestle.base.budget.NodeMemory;
  */
 public record ConnectionResourceBudgets(
         EvictingMemoryBudget input, EvictingMemoryBudget output, EvictingMemoryBudget httpConnections) {
+    public static final LimitedResource INPUT_BUFFERS = LimitedResource.bytes(
+                    "input-buffers", "incomplete input and BOSH sessions", LimitedResource.HOSTILE_PEERS)
+            .withHeap(6, 5);
+    public static final LimitedResource UNREAD_RESPONSES = LimitedResource.bytes(
+            "unread-responses", "unread HTTP responses and unread output before login", LimitedResource.HOSTILE_PEERS);
+    public static final LimitedResource HTTP_CONNECTIONS =
+            LimitedResource.count("http-connections", "HTTP connections", LimitedResource.HOSTILE_PEERS);
+
     /**
      * Buffered input up to this size does not count against the budget, and never causes its connection to be closed.
      * The size is enough for a login or an operator's command.
@@ -26,7 +34,7 @@ public record ConnectionResourceBudgets(
     /** Derives the limits from the JVM's memory. Input is held both on the heap and in direct memory. */
     public static ConnectionResourceBudgets ofNode(MeterRegistry registry) {
         return of(
-                Math.min(LimitedResource.INPUT_BUFFERS.heapBytes(), NodeMemory.directPercent(10)),
+                Math.min(INPUT_BUFFERS.heapBytes(), NodeMemory.directPercent(10)),
                 NodeMemory.directPercent(10),
                 NodeMemory.heapPercent(100) / HEAP_BYTES_PER_HTTP_CONNECTION,
                 registry);
@@ -40,9 +48,9 @@ public record ConnectionResourceBudgets(
     public static ConnectionResourceBudgets of(
             long inputBytes, long outputBytes, long httpConnections, MeterRegistry registry) {
         return new ConnectionResourceBudgets(
-                new EvictingMemoryBudget(LimitedResource.INPUT_BUFFERS, inputBytes, registry),
-                new EvictingMemoryBudget(LimitedResource.UNREAD_RESPONSES, outputBytes, registry),
-                new EvictingMemoryBudget(LimitedResource.HTTP_CONNECTIONS, httpConnections, registry));
+                new EvictingMemoryBudget(INPUT_BUFFERS, inputBytes, registry),
+                new EvictingMemoryBudget(UNREAD_RESPONSES, outputBytes, registry),
+                new EvictingMemoryBudget(HTTP_CONNECTIONS, httpConnections, registry));
     }
 
     /**

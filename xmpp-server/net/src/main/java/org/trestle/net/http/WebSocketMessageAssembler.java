@@ -16,14 +16,22 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 
 /**
  * Reassembles fragmented WebSocket messages and answers pings. The next handler receives whole messages, close frames and pongs.
  */
 public final class WebSocketMessageAssembler extends ChannelInboundHandlerAdapter {
+    public static final LimitedRate WEBSOCKET_CONTROL_FRAMES = new LimitedRate(
+            "websocket-control-frames",
+            RateLimit.oneEvery(Duration.ofMillis(10), 1000),
+            "WebSocket pings and pongs per connection",
+            "The connection is closed.");
+
     private int maxBytes;
     private @Nullable ByteBuf fragments;
     private boolean text;
@@ -72,7 +80,7 @@ public final class WebSocketMessageAssembler extends ChannelInboundHandlerAdapte
     /** Closes the connection if it exceeds its rate, because a ping costs this node far more than its sender. */
     private boolean admitControlFrame(ChannelHandlerContext context) {
         if (controlFrames == null) {
-            controlFrames = new KeyedRateLimiter(LimitedRate.WEBSOCKET_CONTROL_FRAMES, System::nanoTime);
+            controlFrames = new KeyedRateLimiter(WEBSOCKET_CONTROL_FRAMES, System::nanoTime);
         }
         flooded = !controlFrames.tryAcquire("");
         if (flooded) {

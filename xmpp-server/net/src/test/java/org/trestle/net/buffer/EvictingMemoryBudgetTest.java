@@ -6,13 +6,13 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 
 final class EvictingMemoryBudgetTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    private final EvictingMemoryBudget budget = new EvictingMemoryBudget(LimitedResource.INPUT_BUFFERS, 800, registry);
+    private final EvictingMemoryBudget budget =
+            new EvictingMemoryBudget(ConnectionResourceBudgets.INPUT_BUFFERS, 800, registry);
     private final List<String> shed = new ArrayList<>();
 
     private EvictingMemoryBudget.Account use(String name, long amount, Priority priority) {

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.budget.RequestCostLimiter;
@@ -126,7 +125,7 @@ final class ForwardedTest {
 
     @Test
     void chargesTheCostOfARouteToTheClientsNetwork() throws Exception {
-        for (long unit = 1; unit < LimitedRate.REQUEST_UNITS.limit().burst(); unit++) {
+        for (long unit = 1; unit < RequestCostLimiter.REQUEST_UNITS.limit().burst(); unit++) {
             costs.tryCharge(
                     Principal.unauthenticated(ConnectionPeer.direct(new InetSocketAddress("203.0.113.7", 1))
                             .network()),

@@ -198,7 +198,7 @@ final class HttpBuffersTest {
         for (int i = 0; i < 4; i++) {
             send(get("/large", ""));
         }
-        await(() -> shed(LimitedResource.UNREAD_RESPONSES) == 3 && server.connections() == 2);
+        await(() -> shed(ConnectionResourceBudgets.UNREAD_RESPONSES) == 3 && server.connections() == 2);
         operator.getInputStream().skipNBytes(LARGE.length);
     }
 
@@ -207,7 +207,7 @@ final class HttpBuffersTest {
         for (int i = 0; i < 8; i++) {
             send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n" + "a".repeat(30_000));
         }
-        await(() -> shed(LimitedResource.INPUT_BUFFERS) >= 4);
+        await(() -> shed(ConnectionResourceBudgets.INPUT_BUFFERS) >= 4);
         assertEquals("200", status(send(get("/", ""))));
     }
 
@@ -294,6 +294,6 @@ final class HttpBuffersTest {
             String frame = "\u0001\u00fe\u00ea\u0060\0\0\0\0" + "a".repeat(60_000 - i % 2);
             webSocket().getOutputStream().write(frame.getBytes(StandardCharsets.ISO_8859_1));
         }
-        await(() -> shed(LimitedResource.INPUT_BUFFERS) >= 4 && server.connections() <= 4);
+        await(() -> shed(ConnectionResourceBudgets.INPUT_BUFFERS) >= 4 && server.connections() <= 4);
     }
 }

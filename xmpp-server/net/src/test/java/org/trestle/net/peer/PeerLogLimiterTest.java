@@ -6,7 +6,6 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedRate;
 
 final class PeerLogLimiterTest {
     private final AtomicLong nanos = new AtomicLong();
@@ -23,7 +22,7 @@ final class PeerLogLimiterTest {
         assertEquals(3, allowed(3));
         assertEquals(0, allowed(3));
         assertEquals(PeerLogLimiter.MAX_ADDRESSES_PER_INTERVAL - 3, allowed(200));
-        nanos.addAndGet(LimitedRate.PEER_LOG_LINES.limit().period().toNanos());
+        nanos.addAndGet(PeerLogLimiter.PEER_LOG_LINES.limit().period().toNanos());
         assertEquals(3, allowed(3));
     }
 }

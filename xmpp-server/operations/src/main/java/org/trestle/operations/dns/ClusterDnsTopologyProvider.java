@@ -68,7 +68,7 @@ public final class ClusterDnsTopologyProvider {
         }
         List<String> federated = listen.server() == 0
                 ? List.of()
-                : FederatedDomains.of(cluster.tables(), settings.domainNames()).stream()
+                : FederatedDomains.of(cluster.tables(), settings.domainNames(), settings.reservedDomains()).stream()
                         .map(ClusterDnsTopologyProvider::ascii)
                         .toList();
         return new ClusterTopology(

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.stream.Collectors;
+import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.capability.SiteService;
 import org.trestle.base.budget.BackgroundTaskHealth;
@@ -137,7 +138,7 @@ public final class SiteDrain implements AutoCloseable {
                         loads,
                         draining,
                         uses.hooks().siteServices(),
-                        uses.hooks().countFilesInOneSite().getOrDefault(site, 0L))
+                        FileCopies.of(uses.hooks().parts()).inOneSite().get().getOrDefault(site, 0L))
                 .objections();
         if (!objections.isEmpty()) {
             throw new ConsoleException(

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.feature.federation.Federation;
+import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.peer.ConnectionPeer;
@@ -209,13 +210,13 @@ public final class XmppService {
     /** Returns the server-to-server service, or null if XMPP is not running. */
     public @Nullable Federation federation() {
         XmppServer running = server;
-        return running == null ? null : running.federation();
+        return running == null ? null : (Federation) running.federation();
     }
 
     /** Returns the operator's access to the rooms, or null if XMPP is not running. */
     public @Nullable RoomOperatorActions rooms() {
         XmppServer running = server;
-        return running == null ? null : running.rooms();
+        return running == null ? null : running.feature(MucFeature.class).operatorActions();
     }
 
     /** Returns the connections on this node. */

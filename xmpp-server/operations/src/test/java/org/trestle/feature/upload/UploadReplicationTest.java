@@ -42,7 +42,6 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Tests where the copies of a file are after failures of nodes, disks and the bucket. */
 @Tag("slow")
@@ -84,7 +83,7 @@ final class UploadReplicationTest {
 
     @Test
     void aFileSurvivesItsNodeAndGetsANewCopy() throws Exception {
-        FileTransferEndpoints.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
+        UploadService.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
         assertEquals(201, cluster.node(1).put(slot, CONTENT));
         assertEquals(2, cluster.holders().size());
         assertServedEverywhere(slot.url());
@@ -125,7 +124,7 @@ final class UploadReplicationTest {
     void anUploadFailsUnlessASecondNodeStoresIt() throws Exception {
         cluster.node(1).member.up = false;
         cluster.node(2).freeBytes = 0;
-        FileTransferEndpoints.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
+        UploadService.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
         assertEquals(503, cluster.node(0).put(slot, CONTENT));
         assertEquals(404, cluster.node(0).get(slot.url()).statusCode());
         assertEquals(List.of(), cluster.holders());
@@ -180,7 +179,7 @@ final class UploadReplicationTest {
     @Test
     void theDoctorSuspectsAnIpAddressInTheLinksUntilAFileArrives() throws Exception {
         UploadCluster.Node node = cluster.node(0);
-        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", CONTENT.length, null);
+        UploadService.Slot slot = node.slot(ALICE, "a", CONTENT.length, null);
         Predicate<String> isReportedFor = origin -> {
             node.service.settings.save(UploadPolicy.DEFAULT.withUrl(origin));
             return new UploadDiagnostics("node", node.service)

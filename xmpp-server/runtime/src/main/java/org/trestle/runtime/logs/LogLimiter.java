@@ -18,6 +18,7 @@ import org.slf4j.Marker;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 
 /**
  * Rate limits all log output of the process, including that of libraries, before it reaches any appender. Each log
@@ -26,7 +27,23 @@ import org.trestle.base.budget.LimitedRate;
  * <p>A statement is identified by its logger and its format string. Some libraries format their messages themselves, so
  * every message looks like a new statement. Each logger therefore also has a rate limit for new format strings.
  */
-final class LogLimiter extends TurboFilter {
+public final class LogLimiter extends TurboFilter {
+    public static final LimitedRate LOG_WARNINGS = new LimitedRate(
+            "log-warnings",
+            RateLimit.oneEvery(Duration.ofSeconds(1), 50),
+            "Warnings and errors of one log statement. A stack trace counts as 10 lines.",
+            "The line is suppressed and counted.");
+    public static final LimitedRate LOG_INFO_LINES = new LimitedRate(
+            "log-info-lines",
+            RateLimit.oneEvery(Duration.ofMillis(100), 200),
+            "Lines of one log statement at level info",
+            "The line is suppressed and counted.");
+    public static final LimitedRate LOG_DEBUG_LINES = new LimitedRate(
+            "log-debug-lines",
+            RateLimit.oneEvery(Duration.ofMillis(5), 2000),
+            "Lines of one log statement at level debug",
+            "The line is suppressed and counted.");
+
     static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
 
     /** For the rate limit, a log event with a stack trace counts as this many lines. */
@@ -51,9 +68,9 @@ final class LogLimiter extends TurboFilter {
 
     /** The rate limit of one log statement, which depends on its level. */
     enum Rate {
-        WARNING(LimitedRate.LOG_WARNINGS),
-        INFO(LimitedRate.LOG_INFO_LINES),
-        DEBUG(LimitedRate.LOG_DEBUG_LINES);
+        WARNING(LOG_WARNINGS),
+        INFO(LOG_INFO_LINES),
+        DEBUG(LOG_DEBUG_LINES);
 
         final LimitedRate declaration;
 

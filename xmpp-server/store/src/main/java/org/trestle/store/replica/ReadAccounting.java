@@ -11,6 +11,7 @@ import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.base.time.Timers;
 import org.trestle.store.ArchivePage;
@@ -23,7 +24,16 @@ import org.trestle.store.StoreReader;
 import org.trestle.store.StoreRequester;
 
 /** Charges reads to their principals by the data that they load: as memory that they hold, and as a rate. Thread-safe. */
-final class ReadAccounting {
+public final class ReadAccounting {
+    public static final LimitedResource STORE_READS = LimitedResource.bytes(
+                    "store-reads", "data that requests have loaded from the store", LimitedResource.MORE_HEAP)
+            .withHeap(6, 3);
+    public static final LimitedRate STORE_READ_BYTES = new LimitedRate(
+            "store-read-bytes",
+            new RateLimit(16L << 20, Duration.ofSeconds(2)),
+            "Data that the requests of a principal load from the store; a read counts as at least 4 KiB. For free identities, the rest of a read counts 16 times, and each class may load four times as much.",
+            "The principal's next read waits. A request of a free identity that has waited for 10 s gets `resource-constraint`.");
+
     private static final int MIN_READ_BYTES = 4 << 10;
     private static final int RECORD_OVERHEAD_BYTES = 128;
 
@@ -44,10 +54,9 @@ final class ReadAccounting {
     ReadAccounting(ReplicatedStore store, Timers timers, MeterRegistry registry) {
         this.store = store;
         this.timers = timers;
-        this.memory = new ResourceBudget(LimitedResource.STORE_READS, LimitedResource.STORE_READS.heapBytes(), registry)
-                .perPrincipal();
-        this.rate = new KeyedRateLimiter(LimitedRate.STORE_READ_BYTES, timers::nanos)
-                .withClassTotal(LimitedRate.STORE_READ_BYTES.limit().times(CLASS_TOTAL_FACTOR));
+        this.memory = new ResourceBudget(STORE_READS, STORE_READS.heapBytes(), registry).perPrincipal();
+        this.rate = new KeyedRateLimiter(STORE_READ_BYTES, timers::nanos)
+                .withClassTotal(STORE_READ_BYTES.limit().times(CLASS_TOTAL_FACTOR));
     }
 
     /** Implements {@link Store#readFor}. */

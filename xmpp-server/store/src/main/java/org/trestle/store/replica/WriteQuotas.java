@@ -2,6 +2,7 @@ package org.trestle.store.replica;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
@@ -14,7 +15,22 @@ import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.store.StoreException.Reason;
 
 /** Limits what principals may add to the store through this node. Thread-safe. */
-final class WriteQuotas {
+public final class WriteQuotas {
+    public static final LimitedResource STORE = LimitedResource.bytes(
+            "store",
+            "the store on disk",
+            "free disk space, or raise the total or shorten the retention with \"xmpp store limits\"");
+    public static final LimitedRate ARCHIVED_BYTES = new LimitedRate(
+            "archived-bytes",
+            new RateLimit(256L << 20, Duration.ofDays(1)),
+            "Messages that a local principal adds to archives: a quarter of the archive quota, and at least 16 MiB. Anonymous users and guests may each add four times as much in total. Imports are not counted.",
+            "Messages that would be archived are refused with `policy-violation`.");
+    public static final LimitedRate REPLACED_ITEM_BYTES = new LimitedRate(
+            "replaced-item-bytes",
+            new RateLimit(16L << 20, Duration.ofDays(1)),
+            "Items of one account that are replaced or deleted, up to the profile quota. Each counts as its address plus 128 bytes, because the nodes record a deletion for 30 days.",
+            "Publications are refused with `policy-violation`. Items can still be deleted.");
+
     /** The daily total of a class with free identities, as a multiple of the limit for one principal. */
     private static final int PRINCIPALS_PER_CLASS = 4;
 
@@ -33,10 +49,10 @@ final class WriteQuotas {
     WriteQuotas(ReplicatedStore store, Timers timers, MeterRegistry registry) {
         this.store = store;
         this.timers = timers;
-        this.archived = daily(LimitedRate.ARCHIVED_BYTES, StoreLimits.DEFAULT.dailySenderBytes());
-        this.replaced = daily(LimitedRate.REPLACED_ITEM_BYTES, StoreLimits.DEFAULT.keyedBytes());
-        this.refusedForAccounts = ResourceBudget.observe(
-                LimitedResource.STORE, () -> store.health().usedBytes(), this::capacity, registry);
+        this.archived = daily(ARCHIVED_BYTES, StoreLimits.DEFAULT.dailySenderBytes());
+        this.replaced = daily(REPLACED_ITEM_BYTES, StoreLimits.DEFAULT.keyedBytes());
+        this.refusedForAccounts =
+                ResourceBudget.observe(STORE, () -> store.health().usedBytes(), this::capacity, registry);
     }
 
     private KeyedRateLimiter daily(LimitedRate rate, long bytes) {
@@ -67,7 +83,7 @@ final class WriteQuotas {
         }
         long limit = store.limits().dailySenderBytes();
         if (archived.limit().burst() != limit) {
-            archived = daily(LimitedRate.ARCHIVED_BYTES, limit);
+            archived = daily(ARCHIVED_BYTES, limit);
         }
         if (archived.isExhausted(sender)) {
             throw store.refused(
@@ -98,7 +114,7 @@ final class WriteQuotas {
     void chargeDeletions(String owner, long bytes, boolean refusable) {
         long limit = store.limits().keyedBytes();
         if (replaced.limit().burst() != limit) {
-            replaced = daily(LimitedRate.REPLACED_ITEM_BYTES, limit);
+            replaced = daily(REPLACED_ITEM_BYTES, limit);
         }
         if (refusable && replaced.delayNanos(owner) > 0) {
             throw store.refused(

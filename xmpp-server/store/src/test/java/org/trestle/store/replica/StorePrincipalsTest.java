@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.store.ArchiveEntry;
@@ -33,7 +32,7 @@ final class StorePrincipalsTest extends StoreFixture {
         return cluster.node(0)
                 .registry
                 .get(ResourceBudget.USED_METER)
-                .tag(ResourceBudget.TAG, LimitedResource.STORE_READS.id())
+                .tag(ResourceBudget.TAG, ReadAccounting.STORE_READS.id())
                 .gauge()
                 .value();
     }

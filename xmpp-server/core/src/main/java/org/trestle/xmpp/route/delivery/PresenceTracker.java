@@ -10,7 +10,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
@@ -28,6 +27,7 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
@@ -80,9 +80,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         this.link = link;
         this.meters = meters;
         this.budget = new ResourceBudget(
-                LimitedResource.PRESENCE_TRACKING,
-                dependencies.limits().memory().presence(),
-                dependencies.registry());
+                SessionBudgets.PRESENCE_TRACKING, dependencies.limits().memory().presence(), dependencies.registry());
         this.ledger = new DeliveredPresenceIndex(dependencies.limits().maxTrackedPresences(), budget);
     }
 

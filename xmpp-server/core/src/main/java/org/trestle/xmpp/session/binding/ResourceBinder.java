@@ -5,10 +5,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.StanzaError;
@@ -166,7 +166,7 @@ final class ResourceBinder {
                     "this account has reached its limit of " + maxSessions + " sessions")));
             return;
         }
-        if (previous == null && !cluster.tables().admits(LimitedResource.STATE_SESSIONS, sessions.priorityOf(jid))) {
+        if (previous == null && !cluster.tables().admits(StateBudgets.STATE_SESSIONS, sessions.priorityOf(jid))) {
             claim.result.complete(refused(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT,
                     "the cluster has no memory left for more sessions; try again later")));

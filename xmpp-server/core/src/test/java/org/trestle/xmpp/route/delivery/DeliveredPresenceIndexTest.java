@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
 
@@ -24,7 +24,7 @@ final class DeliveredPresenceIndexTest {
     private static final Watcher DAVE = new Watcher("s2", Jid.of("dave@trestle.test/d"));
 
     private final ResourceBudget budget =
-            new ResourceBudget(LimitedResource.PRESENCE_TRACKING, 10_000, new SimpleMeterRegistry());
+            new ResourceBudget(SessionBudgets.PRESENCE_TRACKING, 10_000, new SimpleMeterRegistry());
     private final DeliveredPresenceIndex ledger = new DeliveredPresenceIndex(2, budget);
 
     @Test

@@ -3,6 +3,7 @@ package org.trestle.feature.calls.admin;
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
@@ -14,12 +15,14 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.CallsFeature;
 import org.trestle.feature.calls.join.CallLocator;
+import org.trestle.feature.calls.join.CallRates;
 import org.trestle.feature.calls.join.JoinPageSettings;
 import org.trestle.feature.calls.join.JoinRoute;
 import org.trestle.feature.calls.live.CallAdmission;
 import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.feature.calls.live.RevokedGuestCleaner;
 import org.trestle.feature.calls.quality.CallQualityFeature;
+import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.SpaceAccess;
 import org.trestle.runtime.ports.NodeListQuery;
@@ -52,6 +55,14 @@ public final class CallsCapability {
             .alarmCheckedByDoctor(
                     MeetingSpaceAlarms.SPACES_UNAVAILABLE,
                     "Spaces exist, but no call bridge that hosts spaces has been connected for 30 s.")
+            .limits(() -> List.of(
+                    QualityReportHandler.CALL_QUALITY_REPORTS,
+                    CallRates.JOIN_REQUESTS,
+                    CallRates.WRONG_CALL_CREDENTIALS,
+                    CallRates.WRONG_PASSCODES,
+                    CallRates.GUESTS_PER_EDGE,
+                    CallRates.TICKET_REQUESTS,
+                    CallRates.OWN_SPACE_REQUESTS))
             .build();
 
     private CallsCapability() {}

@@ -6,7 +6,6 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.KeyedRateLimiter.Reservation;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.net.peer.ConnectionPeer;
 
@@ -31,12 +30,12 @@ final class JoinLimits {
     private final KeyedRateLimiter guestsPerEdge;
 
     JoinLimits(LongSupplier nanoTime) {
-        requests = new KeyedRateLimiter(LimitedRate.JOIN_REQUESTS, nanoTime);
-        guessesPerNetwork = new KeyedRateLimiter(LimitedRate.WRONG_CALL_CREDENTIALS, nanoTime);
+        requests = new KeyedRateLimiter(CallRates.JOIN_REQUESTS, nanoTime);
+        guessesPerNetwork = new KeyedRateLimiter(CallRates.WRONG_CALL_CREDENTIALS, nanoTime);
         guessesPerEdge =
-                new KeyedRateLimiter(LimitedRate.WRONG_CALL_CREDENTIALS.limit().times(NETWORKS_PER_EDGE), nanoTime);
-        passcodesPerCallId = new KeyedRateLimiter(LimitedRate.WRONG_PASSCODES, nanoTime);
-        guestsPerEdge = new KeyedRateLimiter(LimitedRate.GUESTS_PER_EDGE, nanoTime);
+                new KeyedRateLimiter(CallRates.WRONG_CALL_CREDENTIALS.limit().times(NETWORKS_PER_EDGE), nanoTime);
+        passcodesPerCallId = new KeyedRateLimiter(CallRates.WRONG_PASSCODES, nanoTime);
+        guestsPerEdge = new KeyedRateLimiter(CallRates.GUESTS_PER_EDGE, nanoTime);
     }
 
     /** Counts a request. Each path has its own allowance. */

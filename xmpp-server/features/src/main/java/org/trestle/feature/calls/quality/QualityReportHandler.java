@@ -1,8 +1,10 @@
 package org.trestle.feature.calls.quality;
 
 import java.security.SecureRandom;
+import java.time.Duration;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.cluster.api.Binding;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
@@ -16,7 +18,13 @@ import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqRequest;
 
 /** Stores a quality report if it is valid, within its rate limit, and from a participant of the call. Thread-safe. */
-final class QualityReportHandler implements IqHandler {
+public final class QualityReportHandler implements IqHandler {
+    public static final LimitedRate CALL_QUALITY_REPORTS = new LimitedRate(
+            "call-quality-reports",
+            RateLimit.oneEvery(Duration.ofSeconds(3), 20),
+            "Call quality reports per account",
+            "The report is refused.");
+
     private static final int MAX_NAME_CHARS = 160;
 
     private final FeatureServices services;
@@ -28,7 +36,7 @@ final class QualityReportHandler implements IqHandler {
         this.services = services;
         this.calls = new LiveCallStore(services.cluster(), services.timers()::now, new SecureRandom());
         this.log = new CallQualityLog(services.cluster().rpc(), services.timers()::now);
-        this.limiter = new KeyedRateLimiter(LimitedRate.CALL_QUALITY_REPORTS, services.timers()::nanos);
+        this.limiter = new KeyedRateLimiter(CALL_QUALITY_REPORTS, services.timers()::nanos);
     }
 
     @Override

@@ -12,13 +12,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.feature.groups.GroupStore;
@@ -157,7 +157,7 @@ public final class OwnSpaceStore implements AutoCloseable {
 
     /** Spaces share their memory with the operator's settings, so users may fill only the smallest share of it. */
     private void requireRoom(boolean belowCount) {
-        if (!belowCount || !tables.admits(LimitedResource.STATE_SETTINGS, Priority.UNAUTHENTICATED)) {
+        if (!belowCount || !tables.admits(StateBudgets.STATE_SETTINGS, Priority.UNAUTHENTICATED)) {
             throw new MeetingSpaceException(
                     ErrorCategory.BUSY, "the server has no room for more spaces; ask its operator");
         }

@@ -23,7 +23,6 @@ import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EnrollmentRules;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
-import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.edge.EdgePublicHostname;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
@@ -57,6 +56,7 @@ public final class EdgeCommands {
             PublicHostCertificateSelector certificates,
             TlsIdentityArgumentLoader identities,
             Supplier<List<String>> domains,
+            Supplier<List<String>> federatedDomains,
             RelayAddressTracker.Resolver resolver,
             SecureRandom random,
             Supplier<Instant> clock) {}
@@ -251,7 +251,7 @@ public final class EdgeCommands {
                         .toList(),
                 parts.store().published(),
                 parts.domains().get(),
-                FederatedDomains.of(parts.cluster().tables(), parts.domains().get()));
+                parts.federatedDomains().get());
     }
 
     private List<String> log(ConsoleRequest request) throws ConsoleException {

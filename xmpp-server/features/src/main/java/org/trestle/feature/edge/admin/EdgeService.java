@@ -20,6 +20,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgePolicy;
+import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.edge.EdgeCredentials;
 import org.trestle.feature.edge.EdgePublicHostname;
 import org.trestle.feature.edge.EdgeRecord;
@@ -196,6 +197,7 @@ public final class EdgeService implements AutoCloseable {
                         certificates,
                         identities,
                         this::domains,
+                        () -> FederatedDomains.of(cluster.tables(), domains(), settings.reservedDomains()),
                         resolver::addresses,
                         random,
                         timers::now),

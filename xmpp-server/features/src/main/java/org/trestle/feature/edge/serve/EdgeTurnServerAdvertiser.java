@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.shredzone.acme4j.Login;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Placement;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;

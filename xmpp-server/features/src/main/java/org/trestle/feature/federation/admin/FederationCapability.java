@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -19,6 +20,7 @@ import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationSettings;
+import org.trestle.feature.federation.link.OutboundLinks;
 import org.trestle.feature.federation.stream.FederationTls;
 import org.trestle.net.SniKeyManager;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
@@ -39,6 +41,7 @@ public final class FederationCapability {
                     "federation.events",
                     "Stanzas exchanged with other servers, and connections to and from them, by `event`.")
             .metric("federation.streams", "Authenticated streams with other servers.")
+            .limits(() -> List.of(OutboundLinks.FEDERATION_QUEUES, OutboundLinks.FEDERATION_LINKS))
             .build();
 
     private FederationCapability() {}
@@ -71,7 +74,8 @@ public final class FederationCapability {
 
         NodeHooks hooks = node.hooks();
         hooks.add(new FederationSubsystem(node.cluster(), node.cluster()::level, node.settings(), uses.running()::get));
-        hooks.addServerProtocol(new FederationSharedPortProtocol(tls, uses.running()));
+        hooks.parts()
+                .provide(FederationSharedPortProtocol.class, new FederationSharedPortProtocol(tls, uses.running()));
         hooks.closeWithNode("federation lookups", network);
     }
 }

@@ -98,7 +98,8 @@ public final class FederationSubsystem implements Subsystem {
                     "federation is enabled, but no remote domain is allowed",
                     "run \"xmpp federation allow <domain>\""));
         }
-        for (String domain : FederatedDomains.of(cluster.tables(), settings.domainNames())) {
+        for (String domain :
+                FederatedDomains.of(cluster.tables(), settings.domainNames(), settings.reservedDomains())) {
             if (federation.isFederated(domain)) {
                 Await.done(federation.checkOwnCertificate(domain), TIMEOUT)
                         .ifPresent(

@@ -54,6 +54,16 @@ import org.trestle.xmpp.session.ClientSession;
  * event loop.
  */
 public final class OutboundLinks implements FederationGateway {
+    public static final LimitedResource FEDERATION_QUEUES = LimitedResource.bytes(
+                    "federation-queues",
+                    "stanzas and presence for other servers",
+                    "find the slow servers with \"xmpp federation links\", or " + LimitedResource.MORE_HEAP)
+            .withHeap(10, 5);
+    public static final LimitedResource FEDERATION_LINKS = LimitedResource.count(
+            "federation-links",
+            "links to other servers",
+            "check \"xmpp federation links\", and raise the limit with \"xmpp federation limit links <value>\"");
+
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLinks.class);
 
     /**
@@ -100,12 +110,11 @@ public final class OutboundLinks implements FederationGateway {
                 federation,
                 cluster,
                 standby,
-                new ResourceBudget(
-                        LimitedResource.FEDERATION_QUEUES, LimitedResource.FEDERATION_QUEUES.heapBytes(), registry),
+                new ResourceBudget(FEDERATION_QUEUES, FEDERATION_QUEUES.heapBytes(), registry),
                 new BackgroundTaskHealth("federation-links", registry),
                 connector,
                 random);
-        this.linkShares = new ResourceBudget(LimitedResource.FEDERATION_LINKS, maxLinks(), registry).perPrincipal();
+        this.linkShares = new ResourceBudget(FEDERATION_LINKS, maxLinks(), registry).perPrincipal();
     }
 
     private int maxLinks() {

@@ -9,12 +9,15 @@ import org.trestle.admin.capability.NodeContext;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.jitsi.JitsiFeature;
+import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.feature.jitsi.JitsiService;
+import org.trestle.feature.jitsi.JitsiServiceDispatcher;
 import org.trestle.feature.jitsi.JitsiSwitch;
 import org.trestle.feature.jitsi.avmoderation.AvModerationService;
 import org.trestle.feature.jitsi.breakout.BreakoutService;
 import org.trestle.feature.jitsi.endconference.EndConferenceService;
 import org.trestle.feature.jitsi.filesharing.FileSharingService;
+import org.trestle.feature.jitsi.filesharing.FileTokenIssuer;
 import org.trestle.feature.jitsi.filesharing.FileTokenKey;
 import org.trestle.feature.jitsi.lobby.LobbyService;
 import org.trestle.feature.jitsi.metadata.RoomMetadataService;
@@ -30,6 +33,7 @@ public final class JitsiCapability {
     public static final Capability DECLARATION = Capability.builder()
             .featureAfter(MucFeature.class, rooms -> new JitsiFeature(rooms, services()))
             .commands(JitsiCommands::definitions)
+            .reservedDomains(JitsiInstallations::reservedDomains)
             .table("jitsi", CONFIGURATION)
             .table("jitsi-tokens", CONFIGURATION)
             .table(JitsiSwitch.TABLE, CONFIGURATION)
@@ -49,6 +53,7 @@ public final class JitsiCapability {
             .alarm(
                     JitsiAlarms.BRIDGE_MISSING,
                     "Jitsi Meet has had no videobridge for 30 s, or one has left without a graceful shutdown in the last 15 minutes. `about` is the domain, and in that case a slash and the bridge.")
+            .limits(() -> List.of(JitsiServiceDispatcher.MEETING_DATA_BYTES, FileTokenIssuer.MEETING_FILE_TOKENS))
             .build();
 
     private JitsiCapability() {}

@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
 import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
@@ -38,7 +39,13 @@ import org.trestle.xmpp.session.UserSession;
  * Issues the token (JWT) that a client presents to the file server for each upload, download and deletion. The token
  * names the participant, the meeting and whether the participant may upload.
  */
-final class FileTokenIssuer implements IqHandler {
+public final class FileTokenIssuer implements IqHandler {
+    public static final LimitedRate MEETING_FILE_TOKENS = new LimitedRate(
+            "meeting-file-tokens",
+            RateLimit.oneEvery(Duration.ofMillis(20), 1000),
+            "Tokens of a principal for Jitsi Meet's file server. Each class of free identities may get twice as many.",
+            "`resource-constraint`.");
+
     static final String SERVICE_TYPE = "short-lived-token";
 
     private static final Logger LOG = LoggerFactory.getLogger(FileTokenIssuer.class);
@@ -58,8 +65,8 @@ final class FileTokenIssuer implements IqHandler {
 
     FileTokenIssuer(JitsiServiceContext meetings) {
         this.meetings = meetings;
-        this.rate = new KeyedRateLimiter(LimitedRate.MEETING_FILE_TOKENS, meetings.timers()::nanos)
-                .withClassTotal(LimitedRate.MEETING_FILE_TOKENS.limit().times(2));
+        this.rate = new KeyedRateLimiter(MEETING_FILE_TOKENS, meetings.timers()::nanos)
+                .withClassTotal(MEETING_FILE_TOKENS.limit().times(2));
     }
 
     @Override

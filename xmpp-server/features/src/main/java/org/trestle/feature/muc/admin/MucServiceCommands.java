@@ -2,12 +2,11 @@ package org.trestle.feature.muc.admin;
 
 import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.DomainArguments;
-import org.trestle.feature.jitsi.JitsiInstallation;
-import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.feature.muc.store.MucServiceDomains;
 import org.trestle.feature.muc.store.MucServiceDomains.Usage;
 import org.trestle.runtime.console.Await;
@@ -87,11 +86,11 @@ public final class MucServiceCommands {
         if (!isMucService(domain)) {
             return Confirmation.of(domain + " is not a MUC service; nothing was changed");
         }
-        for (JitsiInstallation each : JitsiInstallations.all(cluster.tables())) {
-            if (domain.equals(each.rooms()) || domain.equals(each.breweries())) {
+        for (ReservedDomain each : settings.reservedDomains()) {
+            if (each.use() != ReservedDomain.Use.ACCOUNTS && domain.equals(each.domain())) {
                 throw new ConsoleException(
                         ErrorCategory.CONFLICT,
-                        "Jitsi Meet uses the MUC service " + domain + "; \"xmpp jitsi disable " + each.domain()
+                        each.user() + " uses the MUC service " + domain + "; \"" + each.releaseCommand()
                                 + "\" removes it");
             }
         }

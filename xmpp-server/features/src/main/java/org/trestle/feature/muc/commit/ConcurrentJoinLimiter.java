@@ -14,10 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.xmpp.policy.SessionBudgets;
 
 /**
  * Limits how many room joins a node processes at the same time. A join exchanges presence with every occupant, so its
@@ -55,9 +56,9 @@ final class ConcurrentJoinLimiter {
     record Limits(long stanzas, long bytes) {
         static Limits ofThisNode() {
             // The stanzas that joins cause wait in the queues of sessions, and may fill a quarter of that budget.
-            long heap = LimitedResource.ROOM_JOINS.heapBytes();
+            long heap = RoomLimits.ROOM_JOINS.heapBytes();
             return new Limits(
-                    Math.min(50_000, LimitedResource.SESSION_MEMORY.heapBytes() / 4 / HEAP_BYTES_PER_STANZA), heap);
+                    Math.min(50_000, SessionBudgets.SESSION_MEMORY.heapBytes() / 4 / HEAP_BYTES_PER_STANZA), heap);
         }
     }
 
@@ -82,7 +83,7 @@ final class ConcurrentJoinLimiter {
         this.limits = limits;
         this.occupants = occupants;
         this.nanos = nanos;
-        this.requests = new ResourceBudget(LimitedResource.ROOM_JOINS, limits.bytes(), registry);
+        this.requests = new ResourceBudget(RoomLimits.ROOM_JOINS, limits.bytes(), registry);
     }
 
     private static final class RoomJoins {

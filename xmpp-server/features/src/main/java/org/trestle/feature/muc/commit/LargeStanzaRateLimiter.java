@@ -3,10 +3,10 @@ package org.trestle.feature.muc.commit;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.trestle.base.budget.KeyedRateLimiter;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.PrincipalClass;
 import org.trestle.feature.muc.model.RoomException;
+import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
@@ -25,8 +25,8 @@ public final class LargeStanzaRateLimiter {
     private final KeyedRateLimiter bytes;
 
     public LargeStanzaRateLimiter(LongSupplier nanoTime) {
-        bytes = new KeyedRateLimiter(LimitedRate.LARGE_ROOM_STANZA_BYTES, nanoTime)
-                .withClassTotal(LimitedRate.LARGE_ROOM_STANZA_BYTES.limit().times(CLASS_TOTAL_FACTOR));
+        bytes = new KeyedRateLimiter(RoomLimits.LARGE_ROOM_STANZA_BYTES, nanoTime)
+                .withClassTotal(RoomLimits.LARGE_ROOM_STANZA_BYTES.limit().times(CLASS_TOTAL_FACTOR));
     }
 
     /** Runs on the sender's event loop. */

@@ -3,11 +3,11 @@ package org.trestle.feature.muc.commit;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.CompletionStage;
 import org.trestle.base.budget.BudgetShares;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.feature.muc.model.RoomException;
+import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
@@ -34,11 +34,11 @@ public final class RoomBacklogLimiter {
     private final BudgetShares shares;
 
     public RoomBacklogLimiter(MeterRegistry registry) {
-        this(LimitedResource.ROOM_REQUESTS.heapBytes(), registry);
+        this(RoomLimits.ROOM_REQUESTS.heapBytes(), registry);
     }
 
     RoomBacklogLimiter(long limit, MeterRegistry registry) {
-        this.budget = new ResourceBudget(LimitedResource.ROOM_REQUESTS, limit, registry);
+        this.budget = new ResourceBudget(RoomLimits.ROOM_REQUESTS, limit, registry);
         this.shares = budget.perPrincipal();
     }
 

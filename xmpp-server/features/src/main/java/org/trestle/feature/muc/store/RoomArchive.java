@@ -9,7 +9,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.base.error.FailureCauses;
@@ -74,8 +73,8 @@ public final class RoomArchive {
         this.rooms = rooms;
         this.queries = new PrincipalTaskQueue(
                 new ResourceBudget(
-                        LimitedResource.ROOM_ARCHIVE_QUERIES,
-                        LimitedResource.ROOM_ARCHIVE_QUERIES.heapBytes(),
+                        RoomLimits.ROOM_ARCHIVE_QUERIES,
+                        RoomLimits.ROOM_ARCHIVE_QUERIES.heapBytes(),
                         services.registry()),
                 services.timers()::nanos);
         this.monitor = new BackgroundTaskHealth("room-archive", services.registry());

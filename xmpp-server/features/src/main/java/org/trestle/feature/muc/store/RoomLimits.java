@@ -1,7 +1,12 @@
 package org.trestle.feature.muc.store;
 
+import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.RateLimit;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
@@ -18,6 +23,35 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
  * subject. {@link RoomQuota} limits the total memory. Thread-safe.
  */
 public final class RoomLimits {
+    public static final LimitedResource ROOMS_ANONYMOUS = LimitedResource.bytes(
+            "rooms-anonymous", "room state of anonymous users and guests", StateBudgets.STATE_ROOMS.remedy());
+    public static final LimitedResource ROOMS_MEETINGS =
+            LimitedResource.bytes("rooms-meetings", "the rooms of Jitsi meetings", StateBudgets.STATE_ROOMS.remedy());
+    public static final LimitedResource ROOMS_ACCOUNTS =
+            LimitedResource.bytes("rooms-accounts", "room state of accounts", StateBudgets.STATE_ROOMS.remedy());
+    public static final LimitedResource ROOMS_RESERVED = LimitedResource.bytes(
+            "rooms-reserved", "room state of call bridges and Jitsi services", StateBudgets.STATE_ROOMS.remedy());
+    public static final LimitedResource ROOM_REQUESTS = LimitedResource.bytes(
+                    "room-requests",
+                    "requests to rooms that await a commit",
+                    "check the disks and the network of the nodes, or " + LimitedResource.MORE_HEAP)
+            .withHeap(4, 3);
+    public static final LimitedResource ROOM_ARCHIVE_QUERIES = LimitedResource.bytes(
+                    "room-archive-queries",
+                    "queries that await the archives of rooms",
+                    "check the disks of the nodes, or " + LimitedResource.MORE_HEAP)
+            .withHeap(1, 1);
+    public static final LimitedResource ROOM_JOINS = LimitedResource.bytes(
+                    "room-joins",
+                    "requests to join rooms",
+                    "keep rooms smaller or give the nodes more processors; refused clients retry")
+            .withHeap(2, 2);
+    public static final LimitedRate LARGE_ROOM_STANZA_BYTES = new LimitedRate(
+            "large-room-stanza-bytes",
+            new RateLimit(2L << 20, Duration.ofSeconds(16)),
+            "Bytes above 8 KiB in the stanzas that a local principal sends to rooms. Each class of free identities may send four times as much.",
+            "The node pauses reading from the session. If the pause would exceed 10 s, the stanza gets `resource-constraint`.");
+
     static final int PRESENCE_BYTES = 64 << 10;
     static final int HISTORY_BYTES = 1 << 20;
 

@@ -10,15 +10,15 @@ public enum RoomMemoryPool {
     /**
      * The pool for anonymous users and guests in rooms other than Jitsi meetings, and for the rooms that they create.
      */
-    ANONYMOUS(LimitedResource.ROOMS_ANONYMOUS, 5, 25),
+    ANONYMOUS(RoomLimits.ROOMS_ANONYMOUS, 5, 25),
     /**
      * The pool for Jitsi meetings: their rooms, the data of services such as polls, and their anonymous participants.
      */
-    MEETINGS(LimitedResource.ROOMS_MEETINGS, 25, 50),
+    MEETINGS(RoomLimits.ROOMS_MEETINGS, 25, 50),
     /** The pool for registered users in any room, and for the rooms that they create, except Jitsi meetings. */
-    ACCOUNTS(LimitedResource.ROOMS_ACCOUNTS, 30, 55),
+    ACCOUNTS(RoomLimits.ROOMS_ACCOUNTS, 30, 55),
     /** The pool that is reserved for call bridges, the Jitsi focus and video bridges. */
-    RESERVED(LimitedResource.ROOMS_RESERVED, 15, 100);
+    RESERVED(RoomLimits.ROOMS_RESERVED, 15, 100);
 
     final LimitedResource resource;
     final int minPercent;

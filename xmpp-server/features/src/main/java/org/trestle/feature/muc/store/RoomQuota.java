@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomException;
@@ -116,7 +116,7 @@ public final class RoomQuota {
      * of the other replicated state.
      */
     private long capacity() {
-        long share = cluster.tables().use(LimitedResource.STATE_ROOMS).limit();
+        long share = cluster.tables().use(StateBudgets.STATE_ROOMS).limit();
         // Double the limit until all nodes support resource limits (feature level 5). Before that level, the limit
         // refers to the stored size of the rows. This class counts their heap usage, which is about twice as large.
         return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;

@@ -16,6 +16,12 @@ import org.trestle.xmpp.session.UserSession;
 
 /** Runs the pubsub work that clients and remote entities cause, in the {@link PrincipalTaskQueue} of pubsub. Thread-safe. */
 public final class PubSubScheduler {
+    public static final LimitedResource PUBSUB_REQUESTS = LimitedResource.bytes(
+                    "pubsub-requests",
+                    "PEP, vCard and publish-subscribe requests that await the store",
+                    "check the disks of the nodes, or " + LimitedResource.MORE_HEAP)
+            .withHeap(4, 3);
+
     private static final Logger LOG = LoggerFactory.getLogger(PubSubScheduler.class);
 
     private final FeatureServices services;
@@ -24,10 +30,7 @@ public final class PubSubScheduler {
     public PubSubScheduler(FeatureServices services) {
         this.services = services;
         this.queue = new PrincipalTaskQueue(
-                new ResourceBudget(
-                        LimitedResource.PUBSUB_REQUESTS,
-                        LimitedResource.PUBSUB_REQUESTS.heapBytes(),
-                        services.registry()),
+                new ResourceBudget(PUBSUB_REQUESTS, PUBSUB_REQUESTS.heapBytes(), services.registry()),
                 services.timers()::nanos);
     }
 

@@ -11,13 +11,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.pubsub.model.NotificationInterests;
 import org.trestle.protocol.jid.BareJid;
@@ -111,7 +111,7 @@ public final class RemotePepInterestStore {
         sweep(change, key);
         boolean admitted = tables.get(TABLE, key) != null
                 || (tables.size(TABLE) < MAX_ROWS
-                        && tables.admits(LimitedResource.STATE_ACCOUNT_DATA, Priority.ANONYMOUS));
+                        && tables.admits(StateBudgets.STATE_ACCOUNT_DATA, Priority.ANONYMOUS));
         if (admitted) {
             tables.rows(TABLE, key(account, resource.bare())).stream()
                     .filter(row -> !row.key().equals(key))

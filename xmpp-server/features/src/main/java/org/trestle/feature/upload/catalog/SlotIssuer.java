@@ -19,19 +19,25 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.feature.AccountTaskQueue;
-import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /**
  * Issues upload slots (XEP-0363) within the quotas. Each slot is committed to a replicated table, so any node can
  * accept the upload. A slot counts against the quotas until it is used or expires. Thread-safe.
  */
 public final class SlotIssuer {
+    public static final LimitedResource UPLOAD_STORAGE = LimitedResource.bytes(
+            "upload-storage",
+            "uploaded files",
+            "raise the total quota or keep files for fewer days with \"xmpp upload limits\"");
+
     /** How long a slot is valid. An upload in progress extends it. */
     public static final Duration SLOT_LIFETIME = Duration.ofMinutes(10);
 
@@ -58,7 +64,7 @@ public final class SlotIssuer {
         this.settings = settings;
         this.clock = clock;
         this.refusals = ResourceBudget.observe(
-                LimitedResource.UPLOAD_STORAGE,
+                UPLOAD_STORAGE,
                 () -> store.totals().bytes(),
                 () -> settings.policy().totalBytes(),
                 registry);
@@ -87,7 +93,7 @@ public final class SlotIssuer {
         StanzaErrorException refusal = checkQuotas(account, 1, size);
         // Check for space in the replicated state. Upload records have a lower priority than other account data, so
         // that they cannot crowd out rosters.
-        if (refusal == null && !tables.admits(LimitedResource.STATE_ACCOUNT_DATA, Priority.ANONYMOUS)) {
+        if (refusal == null && !tables.admits(StateBudgets.STATE_ACCOUNT_DATA, Priority.ANONYMOUS)) {
             refusal = refusal("the server cannot keep track of more files; ask its administrator", null);
         }
         if (refusal != null) {
@@ -151,7 +157,7 @@ public final class SlotIssuer {
     private static StanzaErrorException refusal(String text, @Nullable Instant retry) {
         Element stamp = retry == null
                 ? null
-                : Element.of("retry", FileTransferEndpoints.Uploads.NAMESPACE)
+                : Element.of("retry", Namespaces.HTTP_UPLOAD)
                         .attribute(
                                 "stamp", retry.truncatedTo(ChronoUnit.SECONDS).toString())
                         .build();

@@ -44,6 +44,10 @@ import org.trestle.net.peer.PeerLogLimiter;
  * video and plain text is served as an attachment. The Content Security Policy sandboxes every response.
  */
 public final class UploadRoute implements HttpRoute, AutoCloseable {
+    public static final LimitedResource FILE_TRANSFERS = LimitedResource.count(
+                    "file-transfers", "uploads and downloads in progress", LimitedResource.HOSTILE_PEERS)
+            .withHeap(10, 7);
+
     /** The heap that one transfer buffers. Its socket buffers are in direct memory. */
     private static final int TRANSFER_HEAP_BYTES = 128 << 10;
 
@@ -71,10 +75,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
             Supplier<Instant> clock,
             MeterRegistry registry) {
         this.settings = settings;
-        this.transfers = new ResourceBudget(
-                        LimitedResource.FILE_TRANSFERS,
-                        LimitedResource.FILE_TRANSFERS.heapBytes() / TRANSFER_HEAP_BYTES,
-                        registry)
+        this.transfers = new ResourceBudget(FILE_TRANSFERS, FILE_TRANSFERS.heapBytes() / TRANSFER_HEAP_BYTES, registry)
                 .perPrincipal();
         this.context = new HttpFileTransferDependencies(
                 cluster,

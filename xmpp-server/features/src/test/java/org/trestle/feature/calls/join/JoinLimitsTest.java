@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.net.peer.ConnectionPeer;
 
@@ -21,7 +20,7 @@ final class JoinLimitsTest {
 
     @Test
     void anEdgeCannotCreateUnlimitedGuestsByReportingFalseAddresses() {
-        for (int i = 0; i < LimitedRate.GUESTS_PER_EDGE.limit().burst(); i++) {
+        for (int i = 0; i < CallRates.GUESTS_PER_EDGE.limit().burst(); i++) {
             assertTrue(limits.admitsGuest(client("stolen", i)));
         }
 
@@ -32,7 +31,7 @@ final class JoinLimitsTest {
 
     @Test
     void guessesInFlightCountAgainstTheirNetwork() {
-        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
+        for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
             assertNotNull(limits.reserveGuess(client("edge", 1), new JoinCredentials("10" + i, "", "")));
         }
         assertNull(limits.reserveGuess(client("edge", 1), new JoinCredentials("1", "", "")));
@@ -41,7 +40,7 @@ final class JoinLimitsTest {
 
     @Test
     void manyNetworksShareTheLimitForThePasscodeOfOneCall() {
-        for (int i = 0; i < LimitedRate.WRONG_PASSCODES.limit().burst(); i++) {
+        for (int i = 0; i < CallRates.WRONG_PASSCODES.limit().burst(); i++) {
             assertNotNull(limits.reserveGuess(client("edge", i), new JoinCredentials("Board", "x" + i, "")));
         }
         for (int i = 0; i < 100; i++) {

@@ -29,7 +29,6 @@ import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
-import org.trestle.base.budget.LimitedRate;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -171,7 +170,7 @@ final class JoinRouteTest {
             assertTrue(answer.body().matches(pattern), answer.body());
         }
         assertEquals(List.of(), accounts.list());
-        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst() - 3; i++) {
+        for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst() - 3; i++) {
             assertEquals(404, join("88412207", "x").statusCode());
         }
         int before = asked.size();
@@ -215,7 +214,7 @@ final class JoinRouteTest {
         spaces.connectHost("cb3");
         host = join -> refused(Condition.RECIPIENT_UNAVAILABLE);
         List<String> guesses = List.of("call=1000&passcode=1", "call=1000&secret=wrong", "call=1001");
-        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
+        for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
             assertEquals(503, listener.post("/api/join", guesses.get(i % 3)).statusCode());
         }
         assertEquals(429, join("1000", "2468").statusCode());
@@ -236,7 +235,7 @@ final class JoinRouteTest {
             assertTrue(answer.contains("\"name\":\"Board\""), answer);
         }
         assertEquals(400, listener.post("/api/join/lookup", "call=1000").statusCode());
-        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
+        for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
             assertEquals(
                     404,
                     listener.post("/api/join/lookup", "call=100" + i % 2 + "&secret=wrong")

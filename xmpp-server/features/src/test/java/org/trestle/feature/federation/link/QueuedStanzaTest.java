@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Cluster;
@@ -40,8 +39,7 @@ final class QueuedStanzaTest {
         // The buffer uses only the budget.
         Cluster cluster = (Cluster) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Cluster.class}, (proxy, method, arguments) -> null);
-        ResourceBudget budget =
-                new ResourceBudget(LimitedResource.FEDERATION_QUEUES, 1 << 20, new SimpleMeterRegistry());
+        ResourceBudget budget = new ResourceBudget(OutboundLinks.FEDERATION_QUEUES, 1 << 20, new SimpleMeterRegistry());
         LinkFailoverBuffer buffer = new LinkFailoverBuffer(
                 new OutboundLinkDependencies(null, cluster, null, budget, null, null, new Random(1)));
         CompletableFuture<Void> acknowledged = new CompletableFuture<>();

@@ -11,7 +11,6 @@ import java.util.Deque;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.feature.federation.policy.DomainPair;
@@ -49,8 +48,7 @@ final class SlowPeerTest {
     @Test
     void aStanzaExpiresOnlyWhenThePeerHasAcceptedNothingForTheTimeout() {
         StanzaBuffer queue = new StanzaBuffer(
-                new ResourceBudget(LimitedResource.FEDERATION_QUEUES, 1 << 20, new SimpleMeterRegistry())
-                        .perPrincipal());
+                new ResourceBudget(OutboundLinks.FEDERATION_QUEUES, 1 << 20, new SimpleMeterRegistry()).perPrincipal());
         LinkProgress progress = new LinkProgress(new DomainPair("a.test", "b.test"), queue, 0);
         Presence stanza = Presence.of(Presence.Type.SUBSCRIBE, Jid.of("alice@a.test"), Jid.of("bob@b.test"));
         queue.add(new QueuedStanza(stanza, Principal.SERVER, "s", 1, 0, 0));

@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.FederatedDomains;
-import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 
@@ -24,9 +24,6 @@ public final class AcmeDnsNameSelector {
     /** The suffixes of names that only a private CA certifies. */
     private static final List<String> PRIVATE_SUFFIXES =
             List.of(".internal", ".local", ".localhost", ".localdomain", ".lan", ".home", ".corp", ".home.arpa");
-
-    /** The subdomains that Jitsi Meet uses as XMPP domains without publishing them in DNS. */
-    private static final List<String> JITSI_LABELS = List.of("auth", "guest", "recorder", "hidden");
 
     private final AcmeConfig config;
     private final Cluster cluster;
@@ -60,7 +57,7 @@ public final class AcmeDnsNameSelector {
                     .filter(domain -> domain.identity() == null)
                     .forEach(domain -> found.add(domain.name()));
             // Include the MUC service's domain, because federated servers verify the certificate against that name too.
-            FederatedDomains.of(cluster.tables(), List.copyOf(found)).stream()
+            FederatedDomains.of(cluster.tables(), List.copyOf(found), settings.reservedDomains()).stream()
                     .filter(name -> !settings.domainNames().contains(name))
                     .forEach(found::add);
             NodePublicHostnameStore publicNames = new NodePublicHostnameStore(cluster);
@@ -100,7 +97,7 @@ public final class AcmeDnsNameSelector {
      */
     boolean isRetained(String name) {
         return config.names().isEmpty()
-                && (isJitsiSubdomain(name)
+                && (isReservedForAccounts(name)
                         || cluster.status().servers().stream()
                                 .anyMatch(peer -> SubjectAltNames.ascii(
                                                 peer.client().host())
@@ -112,14 +109,14 @@ public final class AcmeDnsNameSelector {
      * is included in the certificate only if it is configured explicitly.
      */
     public boolean isInternal(String name) {
-        return name.indexOf('.') < 0 || hasSuffix(name, INTERNAL_SUFFIXES) || isJitsiSubdomain(name);
+        return name.indexOf('.') < 0 || hasSuffix(name, INTERNAL_SUFFIXES) || isReservedForAccounts(name);
     }
 
-    private boolean isJitsiSubdomain(String name) {
+    private boolean isReservedForAccounts(String name) {
         String ascii = SubjectAltNames.ascii(name);
-        return JitsiInstallations.all(cluster.tables()).stream()
-                .flatMap(installation -> JITSI_LABELS.stream().map(installation::service))
-                .anyMatch(domain -> SubjectAltNames.ascii(domain).equals(ascii));
+        return settings.reservedDomains().stream()
+                .filter(each -> each.use() == ReservedDomain.Use.ACCOUNTS)
+                .anyMatch(each -> SubjectAltNames.ascii(each.domain()).equals(ascii));
     }
 
     private List<String> configured() {

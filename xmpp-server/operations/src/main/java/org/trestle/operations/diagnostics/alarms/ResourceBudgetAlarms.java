@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.budget.LimitedResource;
@@ -23,12 +24,15 @@ public final class ResourceBudgetAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(1);
 
     private final String node;
+    private final Supplier<List<LimitedResource>> budgets;
     private final MeterRegistry registry;
     private final RecentRefusals<LimitedResource> refusals;
 
     /** @param node the name of this node */
-    public ResourceBudgetAlarms(String node, MeterRegistry registry, LongSupplier nanos) {
+    public ResourceBudgetAlarms(
+            String node, Supplier<List<LimitedResource>> budgets, MeterRegistry registry, LongSupplier nanos) {
         this.node = node;
+        this.budgets = budgets;
         this.registry = registry;
         this.refusals = new RecentRefusals<>(REFUSAL_WINDOW, nanos);
     }
@@ -36,7 +40,7 @@ public final class ResourceBudgetAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         List<Alarm> alarms = new ArrayList<>();
-        for (LimitedResource resource : LimitedResource.values()) {
+        for (LimitedResource resource : budgets.get()) {
             long used = gauge(ResourceBudget.USED_METER, resource);
             long limit = gauge(ResourceBudget.LIMIT_METER, resource);
             boolean refusing = refusedRecently(resource);

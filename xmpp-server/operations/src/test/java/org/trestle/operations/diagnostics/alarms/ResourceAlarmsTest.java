@@ -15,18 +15,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.base.budget.BackgroundTaskHealth;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.base.time.SystemTimers;
+import org.trestle.cluster.api.StateBudgets;
 
 final class ResourceAlarmsTest {
     private static final long MIB = 1 << 20;
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private final AtomicLong nanos = new AtomicLong();
-    private final ResourceBudget budget = new ResourceBudget(LimitedResource.STATE, 100 * MIB, registry);
-    private final ResourceBudgetAlarms budgets = new ResourceBudgetAlarms("node1", registry, nanos::get);
+    private final ResourceBudget budget = new ResourceBudget(StateBudgets.STATE, 100 * MIB, registry);
+    private final ResourceBudgetAlarms budgets =
+            new ResourceBudgetAlarms("node1", () -> List.of(StateBudgets.STATE), registry, nanos::get);
     private final BackgroundTaskAlarms tasks = new BackgroundTaskAlarms("node1", registry);
 
     @Test

@@ -1,0 +1,20 @@
+package org.trestle.server;
+
+import java.util.List;
+import java.util.ServiceLoader;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.xmpp.feature.Feature;
+
+/** The features of the servers in a test. */
+public interface TestFeatures {
+    /** The features of the module that runs the test. The fixtures of the module {@code features} register all of them. */
+    TestFeatures DEFAULT =
+            ServiceLoader.load(TestFeatures.class).findFirst().orElse(() -> List.of(new PresenceWithoutRosters()));
+
+    /** Returns new instances for one server. */
+    List<Feature> create();
+
+    default TableCatalog tables() {
+        return TableCatalog.CORE;
+    }
+}
