@@ -113,6 +113,12 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
+      <artifactId>core</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
       <artifactId>base</artifactId>
       <type>test-jar</type>
       <scope>test</scope>

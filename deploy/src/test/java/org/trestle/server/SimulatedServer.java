@@ -23,6 +23,7 @@ import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.connect.RemoteServerDialer;
 import org.trestle.feature.federation.stream.FederationTls;
 import org.trestle.feature.muc.admin.RoomsCapability;
+import org.trestle.feature.standard.XmppFeatureCatalog;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.ConnectionResourceBudgets;

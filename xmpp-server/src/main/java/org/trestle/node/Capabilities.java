@@ -38,6 +38,7 @@ import org.trestle.feature.push.PushCapability;
 import org.trestle.feature.register.RegistrationCapability;
 import org.trestle.feature.roster.RosterImportCommands;
 import org.trestle.feature.spam.SpamCapability;
+import org.trestle.feature.standard.XmppFeatureCatalog;
 import org.trestle.feature.turn.TurnCapability;
 import org.trestle.feature.upload.UploadCapability;
 import org.trestle.operations.backup.BackupCommands;
@@ -82,7 +83,6 @@ import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.server.XmppFeatureCatalog;
 
 /**
  * The one list of a node's capabilities. They start in this order and stop in reverse order, and help shows their

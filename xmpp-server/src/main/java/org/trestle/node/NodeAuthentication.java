@@ -25,11 +25,11 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.operations.xmpp.LoginMechanisms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.process.ReverseOrderCloser;
-import org.trestle.server.TombstoneCleanupTask;
 
 /** Builds a node's account stores and authentication mechanisms. */
 final class NodeAuthentication {

@@ -27,8 +27,8 @@ import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.runtime.console.CommandDispatcher;
-import org.trestle.server.TombstoneCleanupTask;
 import org.trestle.xmpp.policy.BridgeGuestStore;
 
 /** The commands that show and end all access of a user. {@code RevocationTest} uses ended grants over real connections. */

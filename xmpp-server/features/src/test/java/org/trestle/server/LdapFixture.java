@@ -31,6 +31,7 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.crypto.Hmac;
 import org.trestle.base.time.Timers;
+import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.ldap.LdapCommands;
 import org.trestle.feature.ldap.LdapService;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.pubsub.PubSubAdministration;
 import org.trestle.feature.pubsub.StoreBackedPubSubAdministration;
 import org.trestle.feature.pubsub.model.PubSubLimits;

@@ -41,6 +41,7 @@ import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.crypto.Hmac;
+import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.devices.AccountDevices;
 import org.trestle.feature.devices.Device;
 import org.trestle.feature.muc.maintenance.RoomAccess;

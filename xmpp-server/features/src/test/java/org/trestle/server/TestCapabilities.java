@@ -21,6 +21,7 @@ import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.feature.register.RegistrationCapability;
 import org.trestle.feature.spam.SpamCapability;
+import org.trestle.feature.standard.XmppFeatureCatalog;
 import org.trestle.feature.turn.TurnCapability;
 import org.trestle.feature.upload.UploadCapability;
 import org.trestle.xmpp.feature.Feature;

@@ -1,5 +1,5 @@
 /** Implements XMPP Ping (XEP-0199), with which a peer checks that the server is alive. */
 @NullMarked
-package org.trestle.feature.ping;
+package org.trestle.xmpp.ping;
 
 import org.jspecify.annotations.NullMarked;

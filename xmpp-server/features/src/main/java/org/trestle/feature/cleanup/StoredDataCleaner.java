@@ -1,4 +1,4 @@
-package org.trestle.server;
+package org.trestle.feature.cleanup;
 
 import java.util.Collection;
 import java.util.List;

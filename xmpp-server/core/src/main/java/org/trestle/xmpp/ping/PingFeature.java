@@ -1,4 +1,4 @@
-package org.trestle.feature.ping;
+package org.trestle.xmpp.ping;
 
 import java.util.List;
 import org.trestle.base.budget.AccessRule;

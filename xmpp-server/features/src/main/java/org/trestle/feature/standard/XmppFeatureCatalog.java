@@ -1,4 +1,4 @@
-package org.trestle.server;
+package org.trestle.feature.standard;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
@@ -19,7 +19,6 @@ import org.trestle.feature.last.LastActivityFeature;
 import org.trestle.feature.mam.AccountArchiveFeature;
 import org.trestle.feature.offline.OfflineFeature;
 import org.trestle.feature.offline.OfflineStore;
-import org.trestle.feature.ping.PingFeature;
 import org.trestle.feature.pubsub.PubSubFeature;
 import org.trestle.feature.pubsub.store.PubSubScheduler;
 import org.trestle.feature.roster.RosterFeature;
@@ -28,6 +27,7 @@ import org.trestle.feature.time.TimeFeature;
 import org.trestle.feature.turn.extdisco.ExtDiscoFeature;
 import org.trestle.feature.version.VersionFeature;
 import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.ping.PingFeature;
 
 /** The features that every XMPP server has. A feature with commands or options has a {@link Capability} of its own. */
 public final class XmppFeatureCatalog {

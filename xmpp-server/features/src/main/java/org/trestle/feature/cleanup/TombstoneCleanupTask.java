@@ -1,4 +1,4 @@
-package org.trestle.server;
+package org.trestle.feature.cleanup;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.security.SecureRandom;
