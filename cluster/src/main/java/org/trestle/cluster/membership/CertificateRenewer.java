@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterCertificates;
@@ -305,8 +306,7 @@ public final class CertificateRenewer implements ClusterCertificates {
             return MembershipStepRunner.refuse("the CA was replaced, but the former key of "
                     + String.join(", ", waiting) + " is still in use; \"xmpp alarms\" shows why");
         }
-        return MembershipStepRunner.pause(host.timers(), ROTATION_POLL_INTERVAL)
-                .thenCompose(paused -> awaitRenewals(ca, deadline));
+        return Retry.pause(host.timers(), ROTATION_POLL_INTERVAL).thenCompose(paused -> awaitRenewals(ca, deadline));
     }
 
     private static boolean isRenewed(@Nullable Status status, ClusterCa ca, NodeId member) {

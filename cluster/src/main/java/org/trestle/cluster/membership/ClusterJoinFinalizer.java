@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
@@ -82,7 +83,7 @@ final class ClusterJoinFinalizer {
 
     private CompletionStage<Void> vote(Consumer<String> progress) throws IOException {
         List<NodeId> seeds = seeds();
-        return MembershipStepRunner.retry(
+        return Retry.within(
                         host.timers(),
                         RETRY_DELAY,
                         VOTER_TIMEOUT,

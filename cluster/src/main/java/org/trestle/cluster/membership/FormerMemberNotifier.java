@@ -15,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
@@ -159,7 +160,7 @@ final class FormerMemberNotifier implements AutoCloseable {
             return;
         }
         Duration retryInterval = rivals.rivalOf(former) == null ? RETRY_INTERVAL : REPEAT_INTERVAL;
-        CompletionStage<Void> retryDue = MembershipStepRunner.pause(host.timers(), retryInterval);
+        CompletionStage<Void> retryDue = Retry.pause(host.timers(), retryInterval);
         client.call(former.address(), former.caFingerprint(), TakeoverNotice.SUBJECT, binding -> notice)
                 .whenComplete((answer, failure) -> {
                     if (failure != null && !former.joinsAtOnce() && mayHaveAnotherCa(failure)) {

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.pki.CertificateFingerprint;
@@ -260,7 +261,7 @@ final class JoinProcedure {
                 NodeKey.of(identity).request(),
                 true);
         AtomicBoolean waiting = new AtomicBoolean();
-        return MembershipStepRunner.retry(
+        return Retry.within(
                 host.timers(),
                 RETRY_DELAY,
                 ADMISSION_TIMEOUT,
@@ -305,7 +306,7 @@ final class JoinProcedure {
      */
     private CompletionStage<byte[]> callMember(JoinArguments arguments, String subject, byte[] body) {
         AtomicBoolean waiting = new AtomicBoolean();
-        return MembershipStepRunner.retry(
+        return Retry.within(
                         host.timers(),
                         RATE_LIMIT_RETRY_DELAY,
                         RATE_LIMIT_TIMEOUT,

@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -168,7 +169,7 @@ final class LeaveProcedure {
             return nothing();
         }
         progress.accept("handing leadership to another node");
-        return MembershipStepRunner.retry(
+        return Retry.within(
                 host.timers(),
                 RETRY_DELAY,
                 RETRY_TIMEOUT,
@@ -186,8 +187,7 @@ final class LeaveProcedure {
 
     private CompletionStage<Void> notifyMembers(Consumer<String> progress) {
         progress.accept("notifying the other members that this node is leaving");
-        return MembershipStepRunner.retry(
-                host.timers(), RETRY_DELAY, RETRY_TIMEOUT, this::notifyMembersOnce, failure -> true);
+        return Retry.within(host.timers(), RETRY_DELAY, RETRY_TIMEOUT, this::notifyMembersOnce, failure -> true);
     }
 
     private CompletionStage<Void> notifyMembersOnce() {

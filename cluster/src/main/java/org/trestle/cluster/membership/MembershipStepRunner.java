@@ -7,9 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.MembershipException;
 
@@ -78,16 +76,9 @@ final class MembershipStepRunner {
         return CompletableFuture.failedFuture(new MembershipException(message));
     }
 
-    /** Returns a stage that completes after the pause. */
-    static CompletionStage<Void> pause(Timers timers, Duration pause) {
-        CompletableFuture<Void> over = new CompletableFuture<>();
-        timers.after(pause, () -> over.complete(null));
-        return over;
-    }
-
     /** Completes when the condition holds, and fails if it does not within the timeout. */
     static CompletionStage<Void> poll(Timers timers, Duration pause, Duration timeout, BooleanSupplier condition) {
-        return retry(
+        return Retry.within(
                 timers,
                 pause,
                 timeout,
@@ -96,34 +87,5 @@ final class MembershipStepRunner {
                         : CompletableFuture.<Void>failedStage(
                                 new RetryLaterException("no progress for " + timeout.toSeconds() + " s")),
                 failure -> true);
-    }
-
-    /** Retries after a pause for as long as {@code retryable} accepts the failure and the timeout has not expired. */
-    static <T> CompletionStage<T> retry(
-            Timers timers,
-            Duration pause,
-            Duration timeout,
-            Supplier<CompletionStage<T>> attempt,
-            Predicate<Throwable> retryable) {
-        return retry(timers, pause, timers.nanos() + timeout.toNanos(), attempt, retryable);
-    }
-
-    private static <T> CompletionStage<T> retry(
-            Timers timers,
-            Duration pause,
-            long deadline,
-            Supplier<CompletionStage<T>> attempt,
-            Predicate<Throwable> retryable) {
-        return attempt.get()
-                .handle((value, failure) -> {
-                    if (failure == null) {
-                        return CompletableFuture.<T>completedStage(value);
-                    }
-                    if (!retryable.test(FailureCauses.cause(failure)) || timers.nanos() - deadline >= 0) {
-                        return CompletableFuture.<T>failedStage(FailureCauses.cause(failure));
-                    }
-                    return pause(timers, pause).thenCompose(over -> retry(timers, pause, deadline, attempt, retryable));
-                })
-                .thenCompose(stage -> stage);
     }
 }

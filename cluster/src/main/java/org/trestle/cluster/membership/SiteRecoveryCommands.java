@@ -17,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
@@ -70,7 +71,7 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
 
     /** Waits until a node that has just started has heard from every member, and every new cluster, that can reach it. */
     private CompletionStage<StaleStateGuard> settledGuard() {
-        return guard().thenCompose(guard -> MembershipStepRunner.pause(
+        return guard().thenCompose(guard -> Retry.pause(
                         host.timers(),
                         host.hasValidLease() || guard.supersession() != null ? Duration.ZERO : guard.untilSettled()))
                 .thenCompose(settled -> guard());

@@ -3,10 +3,10 @@ package org.trestle.cluster.membership;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.trestle.base.crypto.Digests;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -206,11 +206,11 @@ public final class TableDiffProtocol {
     }
 
     private static byte[] hash(byte[] value) {
-        return Arrays.copyOf(sha256().digest(value), HASH_BYTES);
+        return Arrays.copyOf(Digests.sha256().digest(value), HASH_BYTES);
     }
 
     private static byte[] hash(List<Row> rows) {
-        MessageDigest all = sha256();
+        MessageDigest all = Digests.sha256();
         for (Row row : rows) {
             byte[] key = row.key().getBytes(StandardCharsets.UTF_8);
             all.update(ByteBuffer.allocate(8)
@@ -221,13 +221,5 @@ public final class TableDiffProtocol {
             all.update(row.value());
         }
         return Arrays.copyOf(all.digest(), HASH_BYTES);
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
-        }
     }
 }

@@ -1,10 +1,9 @@
 package org.trestle.cluster.pki;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.util.HexFormat;
+import org.trestle.base.crypto.Digests;
 
 /** SHA-256 over the DER form of a certificate: 64 lower-case hexadecimal digits. */
 public final class CertificateFingerprint {
@@ -14,17 +13,9 @@ public final class CertificateFingerprint {
     /** The fingerprint of {@code certificate}. */
     public static String of(X509Certificate certificate) {
         try {
-            return HexFormat.of().formatHex(sha256().digest(certificate.getEncoded()));
+            return HexFormat.of().formatHex(Digests.sha256().digest(certificate.getEncoded()));
         } catch (CertificateEncodingException impossible) {
             throw new IllegalStateException("cannot encode a certificate that was already parsed", impossible);
-        }
-    }
-
-    static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
         }
     }
 }

@@ -17,6 +17,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
 import org.bouncycastle.pkcs.PKCSException;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
+import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.NodeId;
 
 /**
@@ -49,7 +50,7 @@ public final class ClusterCa {
         KeyPair keys = CertificateProfile.keyPair();
         // Each CA needs a unique name, because software that looks up issuers by name would confuse two CAs with the
         // same name.
-        byte[] digest = CertificateFingerprint.sha256().digest(keys.getPublic().getEncoded());
+        byte[] digest = Digests.sha256().digest(keys.getPublic().getEncoded());
         X500Principal name =
                 new X500Principal("CN=Trestle cluster " + HexFormat.of().formatHex(digest, 0, 6));
         return new ClusterCa(

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Locale;
+import org.trestle.base.crypto.Digests;
 
 /**
  * An invitation in the form that the operator copies: {@code trestle-} followed by 95 letters and digits. Its secret
@@ -90,7 +91,7 @@ public final class InviteToken {
     }
 
     private static byte[] checksum(byte[] body) {
-        return Arrays.copyOf(CertificateFingerprint.sha256().digest(body), CHECK_BYTES);
+        return Arrays.copyOf(Digests.sha256().digest(body), CHECK_BYTES);
     }
 
     /** Returns the invitation ID, which is not secret. */

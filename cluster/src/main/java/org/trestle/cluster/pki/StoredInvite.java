@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.HexFormat;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.trestle.base.crypto.Digests;
 
 /**
  * An open invitation in the form that the cluster stores.
@@ -35,7 +36,7 @@ public record StoredInvite(String id, String digest, Instant expires) {
     }
 
     static byte[] digest(byte[] secret) {
-        MessageDigest sha = CertificateFingerprint.sha256();
+        MessageDigest sha = Digests.sha256();
         sha.update(CONTEXT);
         return sha.digest(secret);
     }

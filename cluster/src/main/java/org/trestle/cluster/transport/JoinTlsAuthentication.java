@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.trestle.base.crypto.ChainTrustManager;
 
 /** How a joining node authenticates the cluster and itself. */
 public sealed interface JoinTlsAuthentication {
@@ -54,13 +55,14 @@ public sealed interface JoinTlsAuthentication {
      */
     default SSLContext context(Supplier<Instant> now) {
         if (this instanceof Trusted bundle) {
-            return PeerTls.context(bundle.own, PinnedTrustManager.of(bundle.trusted));
+            return PeerTls.context(bundle.own, ChainTrustManager.pinned(bundle.trusted));
         }
         if (this instanceof Unverified) {
-            return PeerTls.context(null, PinnedTrustManager.of(JoinTlsAuthentication::isNode));
+            return PeerTls.context(null, ChainTrustManager.pinned(JoinTlsAuthentication::isNode));
         }
         String ca = ((Invited) this).ca;
-        return PeerTls.context(null, new PinnedTrustManager(chain -> checkServer(chain, ca, now)));
+        return PeerTls.context(
+                null, new ChainTrustManager(List.of(), (chain, isServer) -> checkServer(chain, ca, now)));
     }
 
     private static void checkServer(List<X509Certificate> chain, String ca, Supplier<Instant> now)
@@ -68,7 +70,7 @@ public sealed interface JoinTlsAuthentication {
         for (X509Certificate sent : chain) {
             if (MessageDigest.isEqual(HexFormat.of().parseHex(ca), PeerTls.binding(sent))) {
                 checkAuthority(sent);
-                new ClusterCaTrustManager(List.of(sent), List.of(), now, new ClockSkewDetector(message -> {}))
+                new ClusterCaVerifier(List.of(sent), List.of(), now, new ClockSkewDetector(message -> {}))
                         .node(chain, true);
                 return;
             }

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.base.time.Timers;
 
 /** Admits joining nodes while the policy allows it, with a concurrency limit and a rate limit. Thread-safe. */
@@ -54,7 +55,7 @@ final class JoiningNodeAdmission {
         if (own == null) {
             return null;
         }
-        SSLEngine engine = PeerTls.engine(PeerTls.context(own, PinnedTrustManager.of(now::trusted)), false);
+        SSLEngine engine = PeerTls.engine(PeerTls.context(own, ChainTrustManager.pinned(now::trusted)), false);
         engine.setNeedClientAuth(true);
         return engine;
     }

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Backoff;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
@@ -140,9 +141,7 @@ abstract class OutboundLink {
                     redial = null;
                     connect();
                 }));
-        Duration doubled = pause.multipliedBy(2);
-        Duration max = context.limits.redialMax();
-        pause = doubled.compareTo(max) > 0 ? max : doubled;
+        pause = new Backoff(context.limits.redialFirst(), context.limits.redialMax()).after(pause);
     }
 
     abstract void whenUp(FrameWriter outbox);

@@ -8,7 +8,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -27,6 +26,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.crypto.ChainTrustManager;
+import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.NodeId;
 
 /** The mutual TLS 1.3 configuration for one node identity. It is replaced when the identity changes. */
@@ -34,14 +35,14 @@ final class PeerTls {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
 
     private final TransportIdentity identity;
-    private final ClusterCaTrustManager trust;
+    private final ClusterCaVerifier trust;
     private final TlsCredential credential;
     private final SslContext dialling;
     private final SslContext accepting;
 
     PeerTls(TransportIdentity identity, Supplier<Instant> now) {
         this.identity = identity;
-        this.trust = new ClusterCaTrustManager(
+        this.trust = new ClusterCaVerifier(
                 identity.authorities(),
                 identity.memberCertificates(),
                 now,
@@ -71,7 +72,7 @@ final class PeerTls {
         try {
             return builder.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
                     .protocols("TLSv1.3")
-                    .trustManager(trust)
+                    .trustManager(trust.trustManager())
                     .endpointIdentificationAlgorithm(null)
                     .build();
         } catch (SSLException impossible) {
@@ -128,7 +129,7 @@ final class PeerTls {
 
     /** Creates a context that presents this node's certificate and requests no client certificate. */
     SSLContext forInvited() {
-        return context(credential, PinnedTrustManager.of(nobody -> false));
+        return context(credential, ChainTrustManager.pinned(nobody -> false));
     }
 
     /**
@@ -137,9 +138,9 @@ final class PeerTls {
      */
     static byte[] binding(X509Certificate certificate) {
         try {
-            return MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
+            return Digests.sha256().digest(certificate.getEncoded());
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
+            throw new IllegalStateException(impossible);
         }
     }
 

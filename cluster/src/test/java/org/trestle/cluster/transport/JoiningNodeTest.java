@@ -39,6 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.NodeIdentity;
@@ -140,8 +141,8 @@ final class JoiningNodeTest {
     /** {@code xmpp cluster status} lists the ports of clients. */
     @Test
     void reportsThatAPortIsForClients() throws Exception {
-        SSLContext clients = PeerTls.context(
-                UnusualCertificates.selfSigned("xmpp1.example.com"), PinnedTrustManager.of(any -> true));
+        SSLContext clients =
+                PeerTls.context(UnusualCertificates.selfSigned("xmpp1.example.com"), ChainTrustManager.ANY);
         try (ServerSocket port = clients.getServerSocketFactory().createServerSocket(0)) {
             CompletableFuture.runAsync(() -> {
                 try (SSLSocket guest = (SSLSocket) port.accept()) {
@@ -295,9 +296,8 @@ final class JoiningNodeTest {
     }
 
     private SSLSocket guestSocket(JoinAuthenticationMethod kind) throws Exception {
-        SSLSocket socket = (SSLSocket) PeerTls.context(null, PinnedTrustManager.of(any -> true))
-                .getSocketFactory()
-                .createSocket("127.0.0.1", a.port());
+        SSLSocket socket = (SSLSocket)
+                PeerTls.context(null, ChainTrustManager.ANY).getSocketFactory().createSocket("127.0.0.1", a.port());
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setServerNames(List.of(new SNIHostName(kind.serverName())));
         socket.setSSLParameters(parameters);

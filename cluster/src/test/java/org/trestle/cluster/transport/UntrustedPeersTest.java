@@ -39,6 +39,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.PeerException.Kind;
@@ -50,7 +51,7 @@ final class UntrustedPeersTest {
     private static final KeyPurposeId CLIENT = KeyPurposeId.id_kp_clientAuth;
     private static final KeyPurposeId SERVER = KeyPurposeId.id_kp_serverAuth;
 
-    static final PinnedTrustManager ANYBODY = PinnedTrustManager.of(certificate -> true);
+    static final ChainTrustManager ANYBODY = ChainTrustManager.ANY;
     private final Mesh mesh = new Mesh();
     private final AtomicInteger asked = new AtomicInteger();
     private NettyTransport a;
@@ -151,7 +152,7 @@ final class UntrustedPeersTest {
 
     @Test
     void doesNotAcceptTheCaCertificateAsANode() {
-        ClusterCaTrustManager trust = new ClusterCaTrustManager(
+        ClusterCaVerifier trust = new ClusterCaVerifier(
                 List.of(mesh.ca.certificate()), List.of(), Instant::now, new ClockSkewDetector(words -> {}));
         assertThrows(CertificateException.class, () -> trust.node(List.of(mesh.ca.certificate()), false));
     }

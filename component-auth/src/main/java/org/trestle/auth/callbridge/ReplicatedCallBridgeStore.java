@@ -2,7 +2,6 @@ package org.trestle.auth.callbridge;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.base.crypto.Digests;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
@@ -280,12 +280,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     }
 
     private static byte[] handshake(String streamId, Secret secret) {
-        try {
-            return MessageDigest.getInstance("SHA-1")
-                    .digest((streamId + secret.reveal()).getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
-        }
+        return Digests.sha1().digest((streamId + secret.reveal()).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Parses a digest. Returns an empty array, which matches no digest, unless the text has 40 hexadecimal digits. */

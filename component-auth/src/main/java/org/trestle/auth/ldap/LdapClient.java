@@ -9,19 +9,18 @@ import com.unboundid.ldap.sdk.extensions.StartTLSExtendedRequest;
 import com.unboundid.util.ssl.HostNameSSLSocketVerifier;
 import com.unboundid.util.ssl.SSLUtil;
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
+import org.trestle.base.crypto.ChainTrustManager;
 
 /**
  * Connects to the servers of one directory. Each operation has its own connection, so that a user's bind never affects
@@ -102,19 +101,12 @@ public final class LdapClient {
     /** Trusts the certificates in {@code pem}, or the CAs of the Java runtime if it is null. */
     private static SSLSocketFactory socketFactory(@Nullable String pem) {
         try {
-            KeyStore anchors = null;
-            if (pem != null) {
-                anchors = KeyStore.getInstance(KeyStore.getDefaultType());
-                anchors.load(null, null);
-                for (Certificate certificate : CertificateFactory.getInstance("X.509")
-                        .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)))) {
-                    anchors.setCertificateEntry("ca" + anchors.size(), certificate);
-                }
-            }
-            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-            trust.init(anchors);
-            return new SSLUtil(trust.getTrustManagers()).createSSLSocketFactory();
-        } catch (GeneralSecurityException | IOException invalid) {
+            Collection<? extends Certificate> anchors = pem == null
+                    ? null
+                    : CertificateFactory.getInstance("X.509")
+                            .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)));
+            return new SSLUtil(ChainTrustManager.standard(anchors)).createSSLSocketFactory();
+        } catch (GeneralSecurityException invalid) {
             throw new IllegalArgumentException("the CA certificates cannot be used: " + invalid.getMessage());
         }
     }

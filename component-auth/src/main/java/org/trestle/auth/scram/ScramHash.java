@@ -1,7 +1,6 @@
 package org.trestle.auth.scram;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import org.trestle.base.crypto.Digests;
 import org.trestle.base.crypto.Hmac;
 
 /** The hash functions of SCRAM (RFC 5802, RFC 7677, and SHA-512 in the same way) that accounts have keys for. */
@@ -44,11 +43,7 @@ public enum ScramHash {
     }
 
     byte[] hash(byte[] data) {
-        try {
-            return MessageDigest.getInstance(digest).digest(data);
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks " + digest, missing);
-        }
+        return Digests.of(digest).digest(data);
     }
 
     byte[] hmac(byte[] key, byte[] data) {

@@ -4,13 +4,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
+import org.trestle.base.crypto.Digests;
 
 /** Opens and authenticates the stream of a component (XEP-0114). */
 final class ComponentHandshake {
@@ -24,7 +22,7 @@ final class ComponentHandshake {
         output.write(header.getBytes(StandardCharsets.UTF_8));
         XMLStreamReader in = reader(input);
         await(in, "stream");
-        String handshake = "<handshake>" + digest(in.getAttributeValue(null, "id") + secret) + "</handshake>";
+        String handshake = "<handshake>" + Digests.sha1Hex(in.getAttributeValue(null, "id") + secret) + "</handshake>";
         output.write(handshake.getBytes(StandardCharsets.UTF_8));
         await(in, "handshake");
         return in;
@@ -56,14 +54,5 @@ final class ComponentHandshake {
             }
         }
         return "no reason given";
-    }
-
-    private static String digest(String text) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(hash);
-        } catch (NoSuchAlgorithmException everyJdkHasIt) {
-            throw new IllegalStateException(everyJdkHasIt);
-        }
     }
 }

@@ -3,7 +3,6 @@ package org.trestle.deploy.bridge;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
-import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -16,11 +15,9 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A set of users who send numbered messages to each other and to a shared room. */
@@ -92,22 +89,8 @@ public final class UserTrafficGenerator implements SimulatedXmppClient.Listener,
 
     /** Returns a factory that trusts every certificate, because quickstart nodes use self-signed ones. */
     static SSLSocketFactory trustAllFactory() {
-        X509TrustManager everybody = new X509TrustManager() {
-            @Override
-            public void checkClientTrusted(X509Certificate[] chain, String type) {}
-
-            @Override
-            public void checkServerTrusted(X509Certificate[] chain, String type) {}
-
-            @Override
-            public X509Certificate[] getAcceptedIssuers() {
-                return new X509Certificate[0];
-            }
-        };
         try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {everybody}, null);
-            return context.getSocketFactory();
+            return ChainTrustManager.ANY.clientContext().getSocketFactory();
         } catch (GeneralSecurityException everyJdkHasIt) {
             throw new IllegalStateException(everyJdkHasIt);
         }

@@ -15,8 +15,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.trestle.base.address.AddressFamily;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.io.AcceptBackoff;
+import org.trestle.base.io.AcceptBackoffHandler;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelaySocket;
 import org.trestle.turn.relay.RelaySockets;
@@ -85,7 +88,11 @@ final class EpollRelaySockets implements RelaySockets {
         channel.config().setReuseAddress(true);
         channel.config().setReusePort(true);
         TcpRelayListener listener = new TcpRelayListener(port, address, channel);
-        channel.pipeline().addLast(new AcceptFailureHandler(), new PeerAcceptor(listener));
+        channel.pipeline()
+                .addLast(
+                        new AcceptBackoffHandler(
+                                new AcceptBackoff(LoggerFactory.getLogger(RelayServer.class), "connections"), () -> {}),
+                        new PeerAcceptor(listener));
         ChannelFuture registered = ((EventLoop) loop.executor()).register(channel);
         ChannelFuture bound = channel.bind(new InetSocketAddress(address, port));
         if (!registered.isSuccess() || !bound.isSuccess()) {

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.io.AcceptBackoff;
+import org.trestle.base.io.AcceptBackoffHandler;
 import org.trestle.turn.relay.CrossLoopRequestForwarder;
 import org.trestle.turn.relay.Relay;
 
@@ -149,7 +151,11 @@ final class RelayEventLoop {
                 new EpollServerSocketChannel(ipv6 ? SocketProtocolFamily.INET6 : SocketProtocolFamily.INET);
         channel.config().setReuseAddress(true);
         channel.config().setReusePort(true);
-        channel.pipeline().addLast(new AcceptFailureHandler(), new ClientAcceptor(this));
+        channel.pipeline()
+                .addLast(
+                        new AcceptBackoffHandler(
+                                new AcceptBackoff(LoggerFactory.getLogger(RelayServer.class), "connections"), () -> {}),
+                        new ClientAcceptor(this));
         ((EventLoop) executor).register(channel);
         Throwable cause = channel.bind(address).cause();
         if (cause != null) {

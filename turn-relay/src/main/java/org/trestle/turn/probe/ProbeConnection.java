@@ -11,12 +11,8 @@ import java.net.DatagramSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
-import java.security.cert.X509Certificate;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.turn.stun.TurnFraming;
 
 /** A blocking connection from a probe client to one relay. */
@@ -59,9 +55,9 @@ abstract class ProbeConnection implements Closeable {
      */
     private static Socket secured(Socket plain, ProbeTarget target) throws IOException {
         try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
-            return context.getSocketFactory()
+            return ChainTrustManager.ANY
+                    .clientContext()
+                    .getSocketFactory()
                     .createSocket(
                             plain,
                             target.address().getAddress().getHostAddress(),
@@ -69,19 +65,6 @@ abstract class ProbeConnection implements Closeable {
                             true);
         } catch (GeneralSecurityException missing) {
             throw new IOException("this Java runtime does not support TLS", missing);
-        }
-    }
-
-    private static final class TrustAllManager implements X509TrustManager {
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String type) {}
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String type) {}
-
-        @Override
-        public X509Certificate[] getAcceptedIssuers() {
-            return new X509Certificate[0];
         }
     }
 

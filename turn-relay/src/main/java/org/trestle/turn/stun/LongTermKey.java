@@ -2,15 +2,15 @@ package org.trestle.turn.stun;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.text.Normalizer;
+import org.trestle.base.crypto.Digests;
 
 /** Keys and user hashes of the long-term credential mechanism (RFC 8489 sections 9.2.2, 14.4 and 18.5.1). */
 public final class LongTermKey {
 
     /** Derives the key from {@code password} and {@code username}, which is used exactly as it was received. */
     public static byte[] of(PasswordAlgorithm algorithm, byte[] username, String realm, String password) {
-        MessageDigest digest = digest(algorithm.digest());
+        MessageDigest digest = Digests.of(algorithm.digest());
         digest.update(username);
         digest.update((byte) ':');
         digest.update(opaque(realm).getBytes(StandardCharsets.UTF_8));
@@ -24,7 +24,7 @@ public final class LongTermKey {
 
     /** Returns the USERHASH that a client sends instead of its name: the 32-byte SHA-256 of {@code username:realm}. */
     public static byte[] userHash(String username, String realm) {
-        return digest("SHA-256").digest((opaque(username) + ":" + opaque(realm)).getBytes(StandardCharsets.UTF_8));
+        return Digests.of("SHA-256").digest((opaque(username) + ":" + opaque(realm)).getBytes(StandardCharsets.UTF_8));
     }
 
     /**
@@ -49,14 +49,6 @@ public final class LongTermKey {
             }
         }
         return true;
-    }
-
-    private static MessageDigest digest(String name) {
-        try {
-            return MessageDigest.getInstance(name);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java runtime lacks " + name, e);
-        }
     }
 
     private LongTermKey() {}

@@ -18,7 +18,7 @@ final class SharedMechanismRules {
             .that()
             .doNotBelongToAnyOf(BoundedMap.class)
             .and()
-            .resideOutsideOfPackage("org.trestle.turn..") // The relay depends on no other module.
+            .resideOutsideOfPackage("org.trestle.turn..") // The relay's maps keep counts of what they evict.
             .should()
             .beAssignableTo(LinkedHashMap.class)
             .orShould()

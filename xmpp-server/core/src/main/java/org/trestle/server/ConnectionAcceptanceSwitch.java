@@ -1,11 +1,11 @@
 package org.trestle.server;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
@@ -17,7 +17,6 @@ import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
  * next node only if the connection attempt itself fails. Thread-safe.
  */
 final class ConnectionAcceptanceSwitch {
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /**
      * The client, component and HTTP listeners that the gate opens and closes. The lists are mutable: listeners may be
@@ -78,7 +77,7 @@ final class ConnectionAcceptanceSwitch {
         synchronized (lock) {
             if (!retryScheduled) {
                 retryScheduled = true;
-                timers.after(RETRY_DELAY, this::retry);
+                timers.after(Retry.PAUSE, this::retry);
             }
         }
     }

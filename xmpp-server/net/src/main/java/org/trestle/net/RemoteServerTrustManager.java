@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -19,9 +18,9 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 
 /**
  * Verifies the certificates of servers that this node connects to. It applies Java's rules, and explains failures to
@@ -52,33 +51,21 @@ public final class RemoteServerTrustManager extends X509ExtendedTrustManager {
     /** Like {@link #context(String, String)}, and trusts the system's trust store too. */
     public static SSLContext contextWithFurtherRoots(String pem, String remedy) throws IOException {
         try {
-            return context(pem, List.of(trustManager(null).getAcceptedIssuers()), remedy);
+            return context(pem, List.of(ChainTrustManager.standard(null).getAcceptedIssuers()), remedy);
         } catch (GeneralSecurityException unusable) {
             throw new IOException(unusable.getMessage(), unusable);
         }
     }
 
-    private static X509ExtendedTrustManager trustManager(@Nullable KeyStore roots) throws GeneralSecurityException {
-        TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        managers.init(roots);
-        return (X509ExtendedTrustManager) managers.getTrustManagers()[0];
-    }
-
     private static SSLContext context(@Nullable String pem, List<Certificate> further, String remedy)
             throws IOException {
         try {
-            KeyStore store = null;
+            List<Certificate> roots = null;
             if (pem != null) {
-                store = KeyStore.getInstance("PKCS12");
-                store.load(null, null);
-                int number = 0;
-                List<Certificate> roots = new ArrayList<>(further);
+                roots = new ArrayList<>(further);
                 roots.addAll(certificates(pem));
-                for (Certificate each : roots) {
-                    store.setCertificateEntry(Integer.toString(number++), each);
-                }
             }
-            X509ExtendedTrustManager delegate = trustManager(store);
+            X509ExtendedTrustManager delegate = ChainTrustManager.standard(roots);
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[] {new RemoteServerTrustManager(delegate, remedy)}, null);
             return context;

@@ -12,10 +12,12 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedKeyManager;
+import org.trestle.base.crypto.ChainTrustManager;
 
 /** The TLS configuration of this node's ports (RFC 7590). Only TLS 1.2 and 1.3 are enabled. */
 public final class ServerTls {
@@ -88,7 +90,7 @@ public final class ServerTls {
                         SelectedListenerFailureBehavior.ACCEPT,
                         protocols));
         if (!authorities.isEmpty()) {
-            builder.clientAuth(ClientAuth.OPTIONAL).trustManager(new SaslDeferredTrustManager(authorities));
+            builder.clientAuth(ClientAuth.OPTIONAL).trustManager(deferredToSasl(authorities));
         }
         return builder.build();
     }
@@ -136,9 +138,22 @@ public final class ServerTls {
                 : SslContextBuilder.forServer(
                         new OpenSslCachingX509KeyManagerFactory(new SingleKeyManagerFactory(keys)));
         return builder.sslProvider(chosen)
-                .trustManager(new SaslDeferredTrustManager(
+                .trustManager(deferredToSasl(
                         List.of())) // An explicit trust manager avoids needlessly loading the system's CAs.
                 .protocols("TLSv1.3", "TLSv1.2")
                 .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE);
+    }
+
+    /**
+     * Accepts any client certificate during the TLS handshake; SASL validates the certificate later. A
+     * client with an untrusted certificate can therefore still log in with its password. The certificate request still
+     * lists the configured CAs, and TLS still proves that the client has the private key.
+     */
+    private static ChainTrustManager deferredToSasl(List<X509Certificate> authorities) {
+        return new ChainTrustManager(authorities, (chain, isServer) -> {
+            if (isServer) {
+                throw new CertificateException("this trust manager checks only client certificates");
+            }
+        });
     }
 }

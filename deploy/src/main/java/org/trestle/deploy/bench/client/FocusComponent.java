@@ -7,12 +7,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** A component (XEP-0114) that stands in for a conference focus. It answers each request with its sequence number. */
@@ -88,7 +85,9 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
 
     private void handle(ChannelHandlerContext context, String element) {
         if (element.startsWith("<stream:stream")) {
-            write(context, "<handshake>" + sha1(XmlTextSearch.attribute(element, "id") + secret) + "</handshake>");
+            write(
+                    context,
+                    "<handshake>" + Digests.sha1Hex(XmlTextSearch.attribute(element, "id") + secret) + "</handshake>");
         } else if (element.startsWith("<handshake")) {
             accepted = true;
         } else if (element.startsWith("<stream:error")) {
@@ -106,15 +105,6 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
 
     private static void write(ChannelHandlerContext context, String text) {
         context.write(ByteBufUtil.writeAscii(context.alloc(), text), context.voidPromise());
-    }
-
-    private static String sha1(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException(missing);
-        }
     }
 
     @Override

@@ -3,13 +3,13 @@ package org.trestle.deploy.bench.client;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Map;
 import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.trestle.base.crypto.Digests;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The client's side of one SCRAM-SHA-1 exchange (RFC 5802), with cached salted passwords so that the load is cheap to generate. */
@@ -48,7 +48,7 @@ public final class ScramClient {
             byte[] key = salted.computeIfAbsent(
                     field(serverFirst, 's') + "/" + field(serverFirst, 'i'), ScramClient::pbkdf2);
             byte[] clientKey = hmac(key, "Client Key");
-            byte[] signature = hmac(MessageDigest.getInstance("SHA-1").digest(clientKey), message);
+            byte[] signature = hmac(Digests.sha1().digest(clientKey), message);
             for (int i = 0; i < clientKey.length; i++) {
                 clientKey[i] ^= signature[i];
             }

@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -13,6 +12,7 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.trestle.base.crypto.Digests;
 
 /** Runs Debian's Prosody with its usual modules. */
 public final class ProsodyServer extends PeerXmppServer {
@@ -128,8 +128,7 @@ public final class ProsodyServer extends PeerXmppServer {
                     .getEncoded();
             Mac mac = Mac.getInstance("HmacSHA1");
             mac.init(new SecretKeySpec(salted, "HmacSHA1"));
-            byte[] storedKey = MessageDigest.getInstance("SHA-1")
-                    .digest(mac.doFinal("Client Key".getBytes(StandardCharsets.US_ASCII)));
+            byte[] storedKey = Digests.sha1().digest(mac.doFinal("Client Key".getBytes(StandardCharsets.US_ASCII)));
             byte[] serverKey = mac.doFinal("Server Key".getBytes(StandardCharsets.US_ASCII));
             return String.format(
                     Locale.ROOT,

@@ -13,16 +13,13 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.trestle.base.crypto.Digests;
 import org.trestle.deploy.bench.client.ScramClient;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
@@ -135,7 +132,7 @@ final class XmppLoadGenerator implements AutoCloseable {
         if (header.isEmpty()) {
             throw new IOException("no stream header");
         }
-        stream.request("<handshake>" + sha1(id + server.secret(number)) + "</handshake>", "<handshake");
+        stream.request("<handshake>" + Digests.sha1Hex(id + server.secret(number)) + "</handshake>", "<handshake");
         stream.request("", ">");
         return stream;
     }
@@ -162,15 +159,6 @@ final class XmppLoadGenerator implements AutoCloseable {
         ScramClient scram = new ScramClient(user, salted);
         stream.request(scram.response(stream.request(scram.auth(), ScramClient.CHALLENGE_END)), "<success");
         stream.request("", ">");
-    }
-
-    private static String sha1(String text) throws IOException {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException missing) {
-            throw new IOException(missing);
-        }
     }
 
     /** Closes all streams and waits up to two minutes for the server to close them too. */

@@ -3,6 +3,7 @@ package org.trestle.base.io;
 import java.io.IOException;
 import java.time.Duration;
 import org.slf4j.Logger;
+import org.trestle.base.time.Backoff;
 
 /**
  * Computes the pauses of a listening socket that cannot accept, usually because the process has no file descriptor left.
@@ -15,6 +16,8 @@ public final class AcceptBackoff {
 
     /** The longest pause, which lets the socket recover soon after descriptors become available. */
     public static final Duration MAX_PAUSE = Duration.ofSeconds(2);
+
+    private static final Backoff BACKOFF = new Backoff(MIN_PAUSE, MAX_PAUSE);
 
     private final Logger log;
     private final String subject;
@@ -48,8 +51,7 @@ public final class AcceptBackoff {
                     cause.getMessage());
         }
         Duration pause = next;
-        Duration doubled = next.multipliedBy(2);
-        next = doubled.compareTo(MAX_PAUSE) > 0 ? MAX_PAUSE : doubled;
+        next = BACKOFF.after(pause);
         return pause;
     }
 }

@@ -23,7 +23,7 @@ public final class KnownNodes {
      *
      * @param components the addresses of the component ports, in order of preference
      * @param clients the addresses of the client ports, in order of preference
-     * @param fingerprints the fingerprints of the trusted certificates; see {@link NodeTrustManager}
+     * @param fingerprints the fingerprints of the trusted certificates; see {@link NodeCertificateVerifier}
      */
     public record Configured(List<NodeAddress> components, List<NodeAddress> clients, List<String> fingerprints) {}
 

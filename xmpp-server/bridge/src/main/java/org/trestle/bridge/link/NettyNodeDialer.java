@@ -58,7 +58,7 @@ public final class NettyNodeDialer implements NodeDialer {
             // A component's handshake does not reveal its secret, but a client's login does.
             SSLEngine tls = socket.port == Port.COMPONENT && address.isLoopbackAddress()
                     ? null
-                    : NodeTrustManager.engine(node, domain, fingerprints);
+                    : NodeCertificateVerifier.engine(node, domain, fingerprints);
             return () -> socket.open(address, node.port(), tls);
         } catch (UnknownHostException unknown) {
             return () -> socket.listener.closed("the name " + node.host() + " does not resolve", false);

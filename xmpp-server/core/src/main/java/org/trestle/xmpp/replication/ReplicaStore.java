@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -39,7 +40,6 @@ final class ReplicaStore implements SessionReplicas {
     /** The record of a stanza for a session that is still being restored. It requires feature level 6. */
     static final int BUFFERED = 17;
 
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
 
     private final Cluster cluster;
@@ -308,13 +308,11 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     private void end(Binding binding) {
-        directory
-                .unbind(binding.account(), binding.resource(), binding.session())
-                .whenComplete((done, failure) -> {
-                    if (failure != null && !closed) {
-                        timers.after(RETRY_DELAY, () -> end(binding));
-                    }
-                });
+        Retry.when(
+                timers,
+                Retry.PAUSE,
+                () -> directory.unbind(binding.account(), binding.resource(), binding.session()),
+                failure -> !closed);
     }
 
     private @Nullable Binding binding(SessionReplica replica, String session) {

@@ -17,6 +17,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -55,9 +56,6 @@ public final class SessionHandover {
     private static final byte SKIPPED = 2;
 
     private static final int MAX_IN_FLIGHT = 256;
-
-    /** How long to wait before asking a peer again after it has refused or failed to adopt a session. */
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /** How long this node waits for a peer to fetch and restore a session that has moved there. */
     private static final Duration RESTORE_TIMEOUT = Duration.ofSeconds(15);
@@ -243,7 +241,7 @@ public final class SessionHandover {
     }
 
     private List<NodeId> peers() {
-        refusedAt.values().removeIf(nanos -> context.nanos() - nanos > RETRY_DELAY.toNanos());
+        refusedAt.values().removeIf(nanos -> context.nanos() - nanos > Retry.PAUSE.toNanos());
         return cluster.status().servers().stream()
                 .filter(ClusterStatus.Peer::up)
                 .map(ClusterStatus.Peer::id)

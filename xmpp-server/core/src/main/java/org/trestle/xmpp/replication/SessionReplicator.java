@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -52,8 +53,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * bytes, so that the snapshots do not overflow the queue of the node bus.
      */
     private static final int FULL_REPLICATION_BATCH_BYTES = 1024 * 1024;
-
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /**
      * The standby counts as unresponsive if nothing has been received from it for this long. Idle members exchange
@@ -166,13 +165,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     }
 
     private void publishEligibility() {
-        if (!closed && cluster.serving()) {
-            cluster.standbys().setAcceptsReplicas(!draining).whenComplete((done, failed) -> {
-                if (failed != null) {
-                    timers.after(RETRY_DELAY, this::publishEligibility);
-                }
-            });
-        }
+        Retry.whileNeeded(
+                timers,
+                () -> !closed && cluster.serving(),
+                () -> cluster.standbys().setAcceptsReplicas(!draining));
     }
 
     /**
@@ -218,14 +214,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     }
 
     private void confirmStandby(Standby current) {
-        if (!cluster.serving() || !current.equals(standby)) {
-            return;
-        }
-        cluster.standbys().confirmStandby(current).whenComplete((done, failed) -> {
-            if (failed != null) {
-                timers.after(RETRY_DELAY, () -> confirmStandby(current));
-            }
-        });
+        Retry.whileNeeded(
+                timers,
+                () -> cluster.serving() && current.equals(standby),
+                () -> cluster.standbys().confirmStandby(current));
     }
 
     /**
@@ -234,7 +226,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      */
     private void scheduleResync() {
         if (resyncScheduled.compareAndSet(false, true)) {
-            timers.after(RETRY_DELAY, () -> {
+            timers.after(Retry.PAUSE, () -> {
                 resyncScheduled.set(false);
                 Standby current = standby;
                 if (current != null) {
@@ -456,14 +448,13 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * state.
      */
     private CompletionStage<byte[]> fetchWithRetries(NodeId node, String move, long since) {
-        return attempt(node, move, MAX_FETCH_ATTEMPTS).exceptionallyCompose(failed -> {
-            if (closed || cluster.hasValidLease() || timers.nanos() - since > HandoverStates.RETENTION.toNanos()) {
-                return CompletableFuture.failedFuture(failed);
-            }
-            CompletableFuture<Void> pause = new CompletableFuture<>();
-            timers.after(RETRY_DELAY, () -> pause.complete(null));
-            return pause.thenCompose(over -> fetchWithRetries(node, move, since));
-        });
+        return Retry.when(
+                timers,
+                Retry.PAUSE,
+                () -> attempt(node, move, MAX_FETCH_ATTEMPTS),
+                failed -> !closed
+                        && !cluster.hasValidLease()
+                        && timers.nanos() - since <= HandoverStates.RETENTION.toNanos());
     }
 
     /**

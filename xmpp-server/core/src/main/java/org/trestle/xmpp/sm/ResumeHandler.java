@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
@@ -45,9 +46,8 @@ public final class ResumeHandler implements SessionResumer {
         if (remote.isIncoming(id)) {
             // The session is still moving here for an earlier resumption attempt. Retry shortly, on the stream's event
             // loop.
-            CompletableFuture<Void> delay = new CompletableFuture<>();
-            sessions.context().timers().after(RETRY_DELAY, () -> delay.complete(null));
-            return delay.thenComposeAsync(elapsed -> resume(stream, account, resumptionId, handled), stream.loop());
+            return Retry.pause(sessions.context().timers(), RETRY_DELAY)
+                    .thenComposeAsync(elapsed -> resume(stream, account, resumptionId, handled), stream.loop());
         }
         ClientSession local = endpoints.get(id) instanceof ClientSession session
                         && mayResumeAs(session.address().bareJid(), account)

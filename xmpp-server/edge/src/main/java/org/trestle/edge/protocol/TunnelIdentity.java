@@ -18,9 +18,9 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.List;
 import javax.net.ssl.SSLException;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.pki.CertificateFingerprint;
-import org.trestle.cluster.transport.PinnedTrustManager;
 import org.trestle.runtime.pki.CertificateSubject;
 import org.trestle.runtime.pki.Certificates;
 
@@ -69,7 +69,7 @@ public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
                 .sslProvider(SslProvider.JDK)
                 .protocols("TLSv1.3")
                 .clientAuth(ClientAuth.REQUIRE)
-                .trustManager(PinnedTrustManager.of(presented -> true))
+                .trustManager(ChainTrustManager.ANY)
                 .sessionCacheSize(1)
                 .build();
     }
@@ -81,7 +81,7 @@ public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
                 .protocols("TLSv1.3")
                 .keyManager(key, certificate)
                 .endpointIdentificationAlgorithm(null)
-                .trustManager(PinnedTrustManager.of(
+                .trustManager(ChainTrustManager.pinned(
                         presented -> CertificateFingerprint.of(presented).equals(edgeFingerprint)))
                 .build();
     }

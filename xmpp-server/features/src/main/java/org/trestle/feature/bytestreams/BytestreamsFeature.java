@@ -1,15 +1,11 @@
 package org.trestle.feature.bytestreams;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.NodeParts;
 import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.Binding;
 import org.trestle.feature.bytestreams.SocksProxy.Login;
 import org.trestle.protocol.jid.BareJid;
@@ -106,7 +102,7 @@ public final class BytestreamsFeature implements Feature {
                     binding.account(),
                     services.accounts().revocations().issue(binding.account(), DeviceNames.of(binding))));
         }
-        proxy.activate(sha1(sid + request.iq().from() + target), account, logins)
+        proxy.activate(Digests.sha1Hex(sid + request.iq().from() + target), account, logins)
                 .whenComplete((done, failure) -> {
                     if (failure == null) {
                         request.answer();
@@ -114,14 +110,5 @@ public final class BytestreamsFeature implements Feature {
                         request.refuse(SubdomainService.errorOf(failure));
                     }
                 });
-    }
-
-    /** Computes the address that both parties present to the proxy (XEP-0065 5.3.2). */
-    private static String sha1(String text) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(UTF_8)));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
-        }
     }
 }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.live.AvailableCallBridge;
@@ -25,7 +26,6 @@ final class BridgeHeartbeatMonitor {
     /** How long a bridge needs to notice that its node is silent, and to send a heartbeat to another one. */
     static final Duration FAILOVER_TIME = Duration.ofMillis(4_500);
 
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
     private static final Logger log = LoggerFactory.getLogger(BridgeHeartbeatMonitor.class);
 
     private final Cluster cluster;
@@ -74,7 +74,7 @@ final class BridgeHeartbeatMonitor {
                 .findFirst()
                 .orElse(Duration.ZERO);
         // After a slow election, the heartbeat of a bridge that has failed over may still be waiting for its commit.
-        return Collections.max(List.of(FAILOVER_TIME.minus(silence), RETRY_DELAY));
+        return Collections.max(List.of(FAILOVER_TIME.minus(silence), Retry.PAUSE));
     }
 
     private void expireAfter(Duration delay, AvailableCallBridge host) {
@@ -107,7 +107,7 @@ final class BridgeHeartbeatMonitor {
                         "cannot record that the call bridge {} sends no heartbeats; will retry: {}",
                         host.domain(),
                         FailureCauses.describe(FailureCauses.cause(failure)));
-                expireAfter(RETRY_DELAY, host);
+                expireAfter(Retry.PAUSE, host);
             }
         }
     }

@@ -1,14 +1,13 @@
 package org.trestle.feature.caps;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import org.trestle.base.crypto.Digests;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.form.Field;
 import org.trestle.xmpp.feature.DiscoInfo;
@@ -24,12 +23,7 @@ final class CapsVerificationString {
 
     /** Returns the Base64-encoded SHA-1 hash of the canonical string. */
     static String of(DiscoInfo description) {
-        try {
-            return Base64.getEncoder()
-                    .encodeToString(MessageDigest.getInstance("SHA-1").digest(utf8(text(description))));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
-        }
+        return Base64.getEncoder().encodeToString(Digests.sha1().digest(utf8(text(description))));
     }
 
     static String text(DiscoInfo description) {

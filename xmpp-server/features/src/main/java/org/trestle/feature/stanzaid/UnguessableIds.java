@@ -2,9 +2,9 @@ package org.trestle.feature.stanzaid;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
+import org.trestle.base.crypto.Digests;
 
 /** Generates IDs of 96 random bits in URL-safe Base64. Each thread fetches random bytes for many IDs at once. */
 final class UnguessableIds {
@@ -47,12 +47,8 @@ final class UnguessableIds {
      * same inputs always give the same ID. The ID is as hard to guess as the secret, and does not reveal it.
      */
     static void derive(String secret, byte[] content, byte[] out, int at) {
-        try {
-            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-            sha256.update(secret.getBytes(StandardCharsets.UTF_8));
-            System.arraycopy(Base64.getUrlEncoder().encode(sha256.digest(content)), 0, out, at, LENGTH);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
-        }
+        MessageDigest sha256 = Digests.sha256();
+        sha256.update(secret.getBytes(StandardCharsets.UTF_8));
+        System.arraycopy(Base64.getUrlEncoder().encode(sha256.digest(content)), 0, out, at, LENGTH);
     }
 }

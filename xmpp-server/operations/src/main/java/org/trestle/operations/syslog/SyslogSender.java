@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Backoff;
 import org.trestle.runtime.settings.LocalSyslogSettings.Server;
 
 /**
@@ -22,7 +23,7 @@ final class SyslogSender implements AutoCloseable {
     static final int MAX_QUEUED_LINES = 1000;
 
     private static final Logger log = LoggerFactory.getLogger(SyslogSender.class);
-    private static final long MAX_BACKOFF_SECONDS = 30;
+    private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
     /** How long a stopping node waits for its last lines to be sent. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
@@ -83,7 +84,7 @@ final class SyslogSender implements AutoCloseable {
     }
 
     private void deliver(byte[] line) throws InterruptedException {
-        for (long pause = 1; ; pause = Math.min(2 * pause, MAX_BACKOFF_SECONDS)) {
+        for (Duration pause = BACKOFF.first(); ; pause = BACKOFF.after(pause)) {
             try {
                 send(line);
                 if (failure != null) {
@@ -95,7 +96,7 @@ final class SyslogSender implements AutoCloseable {
                 disconnect();
                 failure = FailureCauses.describe(failed);
             }
-            if (closed.await(pause, TimeUnit.SECONDS)) {
+            if (closed.await(pause.toSeconds(), TimeUnit.SECONDS)) {
                 return;
             }
         }

@@ -1,9 +1,6 @@
 package org.trestle.protocol.connector;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import org.trestle.base.crypto.Digests;
 
 /**
  * The names in the extensions with which a peer survives the failure of its node; see {@code
@@ -34,11 +31,6 @@ public final class ConnectorProtocol {
 
     /** Returns the content of a component's handshake (XEP-0114 3). */
     public static String handshake(String streamId, String secret) {
-        try {
-            byte[] input = (streamId + secret).getBytes(StandardCharsets.UTF_8);
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(input));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("every Java platform has SHA-1", missing);
-        }
+        return Digests.sha1Hex(streamId + secret);
     }
 }

@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the JSON in stanzas, and in rows that store data from clients. */
 public final class Json {
-    private static final JsonFactory FACTORY = new JsonFactory();
+    /** The one factory for all JSON. It is thread-safe, and nobody may change its settings. */
+    public static final JsonFactory FACTORY = new JsonFactory();
+
     private static final int MAX_DEPTH = 20;
 
     /** A callback that writes the name/value pairs of a JSON object. */

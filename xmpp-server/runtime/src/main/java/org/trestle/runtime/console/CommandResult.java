@@ -1,10 +1,10 @@
 package org.trestle.runtime.console;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.StringWriter;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.protocol.json.Json;
 
 /** The result of a command, together with the fields that render it as text or JSON. */
 record CommandResult<R>(R value, OutputFields<R> fields) {
@@ -30,7 +30,7 @@ record CommandResult<R>(R value, OutputFields<R> fields) {
     /** Returns the result as one JSON object on a single line. */
     String json() {
         StringWriter text = new StringWriter();
-        try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
+        try (JsonGenerator json = Json.FACTORY.createGenerator(text)) {
             fields.write(json, value);
         } catch (IOException inMemory) {
             throw new IllegalStateException(inMemory);

@@ -3,7 +3,6 @@ package org.trestle.runtime.logs;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -14,13 +13,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.trestle.protocol.json.Json;
 
 /**
  * Encodes each log event as one JSON object. Logback's own JSON encoder is not used, because it omits the names of a
  * message's arguments and writes the time as a number.
  */
 final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
-    private static final JsonFactory JSON = new JsonFactory();
 
     // The maximum length of a log message. This limit and the one for stack traces match those of the text format in
     // conf/logback.xml.
@@ -43,7 +42,7 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
     @Override
     public byte[] encode(ILoggingEvent event) {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        try (JsonGenerator json = JSON.createGenerator(line)) {
+        try (JsonGenerator json = Json.FACTORY.createGenerator(line)) {
             json.writeStartObject();
             json.writeStringField(
                     "time", Instant.ofEpochMilli(event.getTimeStamp()).toString());

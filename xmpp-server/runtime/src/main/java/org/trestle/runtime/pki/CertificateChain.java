@@ -1,17 +1,14 @@
 package org.trestle.runtime.pki;
 
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.net.ServerIdentity;
 
 /**
@@ -81,16 +78,9 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
     /** Returns the CAs that this host trusts, including any private CA that is installed on it. */
     private static List<X509Certificate> systemTrustAnchors() {
         try {
-            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init((KeyStore) null);
-            for (TrustManager manager : factory.getTrustManagers()) {
-                if (manager instanceof X509TrustManager trusted) {
-                    return List.of(trusted.getAcceptedIssuers());
-                }
-            }
+            return List.of(ChainTrustManager.standard(null).getAcceptedIssuers());
         } catch (GeneralSecurityException failure) {
             return List.of();
         }
-        return List.of();
     }
 }

@@ -9,7 +9,6 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Iterator;
@@ -22,6 +21,7 @@ import java.util.stream.Stream;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 import org.trestle.base.io.DurableFiles;
 
 /**
@@ -260,21 +260,17 @@ public final class PkiDirectory {
     }
 
     private static String digest(List<PkiFile> files) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            for (PkiFile file : files) {
-                byte[] name = file.name().getBytes(StandardCharsets.UTF_8);
-                digest.update(ByteBuffer.allocate(2 * Integer.BYTES)
-                        .putInt(name.length)
-                        .putInt(file.bytes().length)
-                        .flip());
-                digest.update(name);
-                digest.update(file.bytes());
-            }
-            return HexFormat.of().formatHex(digest.digest(), 0, FOLDER_BYTES);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
+        MessageDigest digest = Digests.sha256();
+        for (PkiFile file : files) {
+            byte[] name = file.name().getBytes(StandardCharsets.UTF_8);
+            digest.update(ByteBuffer.allocate(2 * Integer.BYTES)
+                    .putInt(name.length)
+                    .putInt(file.bytes().length)
+                    .flip());
+            digest.update(name);
+            digest.update(file.bytes());
         }
+        return HexFormat.of().formatHex(digest.digest(), 0, FOLDER_BYTES);
     }
 
     /**

@@ -1,6 +1,5 @@
 package org.trestle.runtime.query;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -9,19 +8,19 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.protocol.json.Json;
 
 /**
  * Encodes rows of strings for RPCs between nodes, as a JSON array of arrays. A later version may append columns to a
  * row, which this version ignores.
  */
 public final class StringRowJsonCodec {
-    private static final JsonFactory JSON = new JsonFactory();
 
     private StringRowJsonCodec() {}
 
     public static byte[] encode(List<List<String>> rows) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator out = JSON.createGenerator(bytes)) {
+        try (JsonGenerator out = Json.FACTORY.createGenerator(bytes)) {
             out.writeStartArray();
             for (List<String> row : rows) {
                 out.writeArray(row.toArray(String[]::new), 0, row.size());
@@ -41,7 +40,7 @@ public final class StringRowJsonCodec {
     public static List<List<String>> decode(byte[] bytes) {
         List<List<String>> rows = new ArrayList<>();
         List<String> row = new ArrayList<>();
-        try (JsonParser in = JSON.createParser(bytes)) {
+        try (JsonParser in = Json.FACTORY.createParser(bytes)) {
             in.nextToken();
             for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
                 if (token == JsonToken.START_ARRAY) {

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.trestle.base.crypto.Digests;
 import org.trestle.base.io.DurableFiles;
 
 /**
@@ -93,7 +94,7 @@ public final class DiskBlobStore implements BlobStore {
         private final Path target;
         private final long size;
         private final FileChannel channel;
-        private final MessageDigest digest = VerifyingInputStream.newDigest();
+        private final MessageDigest digest = Digests.sha256();
         private long writtenBytes;
         private long flushedBytes;
 

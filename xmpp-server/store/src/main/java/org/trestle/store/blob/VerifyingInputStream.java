@@ -3,8 +3,8 @@ package org.trestle.store.blob;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import org.trestle.base.crypto.Digests;
 
 /**
  * Verifies the size and the SHA-256 hash of a stream. On a mismatch, the read that would return the last byte throws
@@ -13,7 +13,7 @@ import java.util.HexFormat;
 public final class VerifyingInputStream extends InputStream {
     private final InputStream in;
     private final String sha256;
-    private final MessageDigest digest = newDigest();
+    private final MessageDigest digest = Digests.sha256();
     private long remainingBytes;
 
     /** @param sha256 the expected hash in lower-case hexadecimal digits */
@@ -21,14 +21,6 @@ public final class VerifyingInputStream extends InputStream {
         this.in = in;
         this.remainingBytes = size;
         this.sha256 = sha256;
-    }
-
-    static MessageDigest newDigest() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", missing);
-        }
     }
 
     @Override

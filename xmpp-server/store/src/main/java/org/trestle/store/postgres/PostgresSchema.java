@@ -3,11 +3,10 @@ package org.trestle.store.postgres;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import org.trestle.base.crypto.Digests;
 import org.trestle.store.ArchiveIdentifier;
 
 /** The tables in the database. Their version is the number of migrations that have been applied. */
@@ -68,12 +67,8 @@ final class PostgresSchema {
 
     /** Returns the ID of an archive. */
     static UUID id(ArchiveIdentifier archive) {
-        try {
-            ByteBuffer hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256")
-                    .digest((archive.owner() + "\0" + archive.name()).getBytes(UTF_8)));
-            return new UUID(hash.getLong(), hash.getLong());
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", missing);
-        }
+        ByteBuffer hash =
+                ByteBuffer.wrap(Digests.sha256().digest((archive.owner() + "\0" + archive.name()).getBytes(UTF_8)));
+        return new UUID(hash.getLong(), hash.getLong());
     }
 }

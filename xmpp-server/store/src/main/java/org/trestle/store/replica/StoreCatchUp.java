@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
@@ -22,7 +23,6 @@ import org.trestle.store.sqlite.SequenceGap;
  */
 final class StoreCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCatchUp.class);
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /**
      * After each batch, catch-up pauses for the batch's duration divided by this number, so that clients still get time
@@ -91,7 +91,7 @@ final class StoreCatchUp {
             return;
         }
         if (head == null) {
-            timers.after(RETRY_DELAY, this::step);
+            timers.after(Retry.PAUSE, this::step);
             return;
         }
         long started = timers.nanos();
@@ -103,7 +103,7 @@ final class StoreCatchUp {
         progressed.whenComplete((copied, failure) -> {
             failures.updateAndGet(count -> failure == null ? 0 : count + 1);
             Duration pause = failure != null || !copied
-                    ? RETRY_DELAY
+                    ? Retry.PAUSE
                     : Duration.ofNanos((timers.nanos() - started) / PAUSE_DIVISOR);
             timers.after(pause, this::step);
         });

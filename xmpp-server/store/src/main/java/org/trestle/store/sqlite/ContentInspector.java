@@ -2,12 +2,12 @@ package org.trestle.store.sqlite;
 
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreOperation;
@@ -227,11 +227,7 @@ public final class ContentInspector {
         private long records;
 
         Accumulator() {
-            try {
-                hash = MessageDigest.getInstance("SHA-256");
-            } catch (NoSuchAlgorithmException missing) {
-                throw new IllegalStateException("every Java runtime has SHA-256", missing);
-            }
+            hash = Digests.sha256();
         }
 
         /** Returns true, which tells {@link SqliteDatabase#visit} to continue. */

@@ -1,16 +1,15 @@
 package org.trestle.admin.web.body;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.StringWriter;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.protocol.json.Json;
 
 /** Builds responses that contain one JSON object and must not be cached. */
 public final class JsonResponses {
-    private static final JsonFactory FACTORY = new JsonFactory();
 
     /** Writes the members of an object. */
     @FunctionalInterface
@@ -46,7 +45,7 @@ public final class JsonResponses {
     /** Serializes one object on a single line. */
     public static String object(Members members) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator json = FACTORY.createGenerator(text)) {
+        try (JsonGenerator json = Json.FACTORY.createGenerator(text)) {
             json.writeStartObject();
             members.write(json);
             json.writeEndObject();

@@ -1,6 +1,5 @@
 package org.trestle.admin.web.body;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -20,6 +19,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.UrlEncoding;
+import org.trestle.protocol.json.Json;
 
 /** Parses a request body that is either a form or a JSON object of strings, numbers, booleans and arrays of them. */
 public final class RequestBodyParser {
@@ -39,8 +39,6 @@ public final class RequestBodyParser {
      * ampersand that the sender did not encode.
      */
     private static final Pattern CUT_SECRET = Pattern.compile("(?i)(password|secret|key)=[^&]*+&(&|\\z)");
-
-    private static final JsonFactory FACTORY = new JsonFactory();
 
     private RequestBodyParser() {}
 
@@ -106,7 +104,7 @@ public final class RequestBodyParser {
     private static Map<String, List<String>> json(String text) {
         Map<String, List<String>> fields = new LinkedHashMap<>();
         Set<String> names = new HashSet<>();
-        try (JsonParser json = FACTORY.createParser(text)) {
+        try (JsonParser json = Json.FACTORY.createParser(text)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw new IllegalArgumentException("the body must be a JSON object, such as {\"name\": \"value\"}");
             }

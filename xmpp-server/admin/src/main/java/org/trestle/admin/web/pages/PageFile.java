@@ -5,8 +5,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -14,6 +12,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRouteResponse;
 
@@ -50,7 +49,8 @@ final class PageFile {
         this.plain = content;
         this.compressed = gzip(content);
         // The ETag is weak (RFC 9110 8.8.1) because it covers both the plain and the compressed representation.
-        this.tag = "W/\"" + HexFormat.of().formatHex(Arrays.copyOf(sha256(content), ETAG_BYTES)) + "\"";
+        this.tag =
+                "W/\"" + HexFormat.of().formatHex(Arrays.copyOf(Digests.sha256().digest(content), ETAG_BYTES)) + "\"";
     }
 
     HttpRouteResponse answer(HttpRequest request) {
@@ -109,13 +109,5 @@ final class PageFile {
             throw new UncheckedIOException(inMemory);
         }
         return bytes.toByteArray();
-    }
-
-    private static byte[] sha256(byte[] content) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(content);
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", missing);
-        }
     }
 }

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Backoff;
 import org.trestle.bridge.janus.api.JanusSession;
 import org.trestle.bridge.janus.api.JanusSocket;
 
@@ -46,9 +47,8 @@ public final class JanusSupervisor implements AutoCloseable {
      * The initial delay before Janus is restarted. The delay doubles each time a process exits sooner than
      * {@link #STABLE_AFTER}.
      */
-    private static final long MIN_DELAY_MILLIS = 50;
+    private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(30));
 
-    private static final long MAX_DELAY_MILLIS = 30_000;
     private static final Duration STABLE_AFTER = Duration.ofSeconds(5);
     /** Calls do not wait for a restart that is delayed for longer than this. */
     private static final long MAX_WAIT_MILLIS = 2000;
@@ -76,7 +76,7 @@ public final class JanusSupervisor implements AutoCloseable {
     }
 
     private void supervise() {
-        long delayMillis = MIN_DELAY_MILLIS;
+        Duration delay = BACKOFF.first();
         try {
             while (!isStopped()) {
                 long startNanos = System.nanoTime();
@@ -88,10 +88,10 @@ public final class JanusSupervisor implements AutoCloseable {
                 boolean stable = !session.isCompletedExceptionally()
                         && session.isDone()
                         && System.nanoTime() - startNanos > STABLE_AFTER.toNanos();
-                delayMillis = stable ? MIN_DELAY_MILLIS : Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
-                boolean keepsExiting = delayMillis > MAX_WAIT_MILLIS;
+                delay = stable ? BACKOFF.first() : BACKOFF.after(delay);
+                boolean keepsExiting = delay.toMillis() > MAX_WAIT_MILLIS;
                 loop.execute(() -> report(session, outcome, keepsExiting));
-                if (stopping.await(delayMillis, TimeUnit.MILLISECONDS)) {
+                if (stopping.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
                     return;
                 }
             }

@@ -1,6 +1,5 @@
 package org.trestle.feature.calls.history;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,6 +14,7 @@ import org.trestle.feature.calls.live.CallEvent;
 import org.trestle.net.outbound.OutboundHttpClient;
 import org.trestle.net.outbound.OutboundHttpDefaults;
 import org.trestle.net.outbound.WebhookUrl;
+import org.trestle.protocol.json.Json;
 import org.trestle.store.ArchiveQuery;
 
 /**
@@ -24,7 +24,6 @@ import org.trestle.store.ArchiveQuery;
 final class CallWebhookSender {
     private static final int EVENTS_PER_REQUEST = 100;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final JsonFactory JSON = new JsonFactory();
 
     private final Cluster cluster;
     private final CallHistoryStore history;
@@ -73,7 +72,7 @@ final class CallWebhookSender {
 
     private byte[] body(List<CallEvent> events) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = JSON.createGenerator(bytes)) {
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
             json.writeStartObject();
             // The signature covers this time, so that a receiver can refuse a request that somebody replays later.
             json.writeStringField(

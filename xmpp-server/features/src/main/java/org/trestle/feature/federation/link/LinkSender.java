@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Principal;
+import org.trestle.base.time.Backoff;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.federation.connect.ConnectionStepResult;
@@ -25,8 +26,7 @@ import org.trestle.xmpp.stream.StreamError;
  */
 final class LinkSender {
     private static final Logger LOG = LoggerFactory.getLogger(LinkSender.class);
-    private static final Duration FIRST_RETRY_DELAY = Duration.ofMillis(100);
-    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(5);
+    private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(5));
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration FINAL_ACK_TIMEOUT = Duration.ofSeconds(2);
 
@@ -45,7 +45,7 @@ final class LinkSender {
     private @Nullable ConnectionStepResult failure;
     private long failingSinceNanos;
     private long connectedNanos;
-    private Duration retryDelay = FIRST_RETRY_DELAY;
+    private Duration retryDelay = BACKOFF.first();
     private Timers.@Nullable Timer retry;
     private @Nullable ResumptionGracePeriod gracePeriod;
     private boolean connecting;
@@ -283,7 +283,7 @@ final class LinkSender {
                                     + " ended the stream with an error; this stanza may not have been delivered"));
         }
         if (wasStable) {
-            retryDelay = FIRST_RETRY_DELAY;
+            retryDelay = BACKOFF.first();
             services.federation.execute(this::connect);
         } else {
             handleFailure(ConnectionStepResult.failed(ConnectionStepResult.Kind.STREAM, reason));
@@ -307,12 +307,11 @@ final class LinkSender {
         }
         failure = step;
         cancelRetry();
-        retry = services.federation.after(step.kind().isTemporary() ? retryDelay : MAX_RETRY_DELAY, () -> {
+        retry = services.federation.after(step.kind().isTemporary() ? retryDelay : BACKOFF.max(), () -> {
             retry = null;
             connect();
         });
-        Duration doubled = retryDelay.multipliedBy(2);
-        retryDelay = doubled.compareTo(MAX_RETRY_DELAY) < 0 ? doubled : MAX_RETRY_DELAY;
+        retryDelay = BACKOFF.after(retryDelay);
         connect();
         if (session == null && !step.kind().isTemporary()) {
             bounceOldest(queue.stanzas().size(), error(step));
@@ -353,7 +352,7 @@ final class LinkSender {
      */
     void policyChanged() {
         cancelRetry();
-        retryDelay = FIRST_RETRY_DELAY;
+        retryDelay = BACKOFF.first();
         if (!services.federation.connections().allows(pair.remote())) {
             OutboundStream last = detach();
             if (last != null) {

@@ -1,7 +1,6 @@
 package org.trestle.feature.federation.stream;
 
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertStore;
 import java.security.cert.CertificateEncodingException;
@@ -20,8 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509ExtendedTrustManager;
 import org.bouncycastle.asn1.ASN1String;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.Extensions;
@@ -30,6 +27,7 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.OtherName;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.SubjectAltNames;
 
@@ -128,10 +126,8 @@ public final class PeerCertificateVerifier {
         if (cached != null && cached.authorities().equals(configured)) {
             return cached.all();
         }
-        TrustManagerFactory system = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        system.init((KeyStore) null);
         Set<TrustAnchor> all = new HashSet<>();
-        for (X509Certificate each : ((X509ExtendedTrustManager) system.getTrustManagers()[0]).getAcceptedIssuers()) {
+        for (X509Certificate each : ChainTrustManager.standard(null).getAcceptedIssuers()) {
             all.add(new TrustAnchor(each, null));
         }
         for (String pem : configured.values()) {

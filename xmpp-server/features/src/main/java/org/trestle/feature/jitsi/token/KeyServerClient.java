@@ -2,14 +2,13 @@ package org.trestle.feature.jitsi.token;
 
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 
 /**
  * Fetches a token's public key from the configured key server URL. The URL is either a JWK set, or a directory with one
@@ -67,12 +66,8 @@ final class KeyServerClient {
 
     /** Returns the URL of the key with this ID in a directory. */
     static URI address(String server, String id) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(id.getBytes(StandardCharsets.UTF_8));
-            return URI.create(
-                    server + (server.endsWith("/") ? "" : "/") + HexFormat.of().formatHex(hash) + ".pem");
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", missing);
-        }
+        byte[] hash = Digests.sha256().digest(id.getBytes(StandardCharsets.UTF_8));
+        return URI.create(
+                server + (server.endsWith("/") ? "" : "/") + HexFormat.of().formatHex(hash) + ".pem");
     }
 }

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
@@ -23,7 +24,6 @@ import org.trestle.feature.muc.model.RoomEvent.GroupMessage;
  * because a node that starts later cannot tell that the message was rejected.
  */
 public final class RejectedMessages {
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
     private static final int MAX_BATCH_ROWS = 100;
 
     private final Tables tables;
@@ -95,7 +95,7 @@ public final class RejectedMessages {
         Change.Builder change = Change.of();
         some.forEach(key -> change.delete(RoomStore.EVENTS, key));
         monitor.watch(tables.commit(change.build()))
-                .whenComplete((outcome, failed) -> next(failed == null ? Duration.ZERO : RETRY_DELAY));
+                .whenComplete((outcome, failed) -> next(failed == null ? Duration.ZERO : Retry.PAUSE));
     }
 
     private void next(Duration delay) {

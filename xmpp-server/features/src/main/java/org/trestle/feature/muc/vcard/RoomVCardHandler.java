@@ -1,12 +1,10 @@
 package org.trestle.feature.muc.vcard;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.trestle.base.crypto.Digests;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
@@ -122,11 +120,9 @@ record RoomVCardHandler(Tables tables) implements RoomExtension {
     private static String hash(String base64) throws RoomException {
         try {
             byte[] picture = Base64.getDecoder().decode(SPACE.matcher(base64).replaceAll(""));
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(picture));
+            return Digests.sha1Hex(picture);
         } catch (IllegalArgumentException unreadable) {
             throw new RoomException(Condition.BAD_REQUEST, "BINVAL must be valid Base64");
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
         }
     }
 }

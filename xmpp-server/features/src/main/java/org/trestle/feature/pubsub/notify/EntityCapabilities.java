@@ -1,8 +1,6 @@
 package org.trestle.feature.pubsub.notify;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -15,6 +13,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 import org.trestle.feature.pubsub.model.NotificationInterests;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.form.Field;
@@ -114,13 +113,9 @@ record EntityCapabilities(String algorithm, String node, String ver) {
                 .map(part -> part + "<")
                 .collect(Collectors.joining())
                 .getBytes(StandardCharsets.UTF_8);
-        try {
-            return Base64.getEncoder()
-                    .encodeToString(MessageDigest.getInstance(digest).digest(text))
-                    .equals(key.substring(colon + 1));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks " + digest, missing);
-        }
+        return Base64.getEncoder()
+                .encodeToString(Digests.of(digest).digest(text))
+                .equals(key.substring(colon + 1));
     }
 
     private static List<String> identities(Element info) {

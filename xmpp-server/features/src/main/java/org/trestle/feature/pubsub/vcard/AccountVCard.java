@@ -1,14 +1,12 @@
 package org.trestle.feature.pubsub.vcard;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 import org.trestle.feature.pubsub.model.PubSubErrors;
 import org.trestle.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.feature.pubsub.model.PubSubNode;
@@ -148,7 +146,7 @@ public final class AccountVCard {
             return;
         }
         byte[] image = decode(VCardConverter.text(photo, "BINVAL"));
-        String hash = sha1(image);
+        String hash = Digests.sha1Hex(image);
         if (info != null
                 && hash.equals(info.attribute("id"))
                 && data != null
@@ -186,14 +184,6 @@ public final class AccountVCard {
             return Base64.getDecoder().decode(base64.replaceAll("\\s+", ""));
         } catch (IllegalArgumentException invalid) {
             throw PubSubErrors.badRequest("the BINVAL of the photo is not valid Base64");
-        }
-    }
-
-    private static String sha1(byte[] image) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(image));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
         }
     }
 }

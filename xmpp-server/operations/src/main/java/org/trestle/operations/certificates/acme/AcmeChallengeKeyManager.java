@@ -2,8 +2,6 @@ package org.trestle.operations.certificates.acme;
 
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
@@ -17,6 +15,7 @@ import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 import org.trestle.runtime.pki.Certificates;
 import org.trestle.runtime.pki.Certificates.KeyAndCertificate;
 
@@ -66,13 +65,8 @@ final class AcmeChallengeKeyManager extends X509ExtendedKeyManager {
     }
 
     private KeyAndCertificate make(AcmeChallengeStore.Challenge challenge) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256")
-                    .digest(challenge.authorization().getBytes(StandardCharsets.US_ASCII));
-            return Certificates.acmeChallenge(challenge.name(), digest, Instant.now(), random);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        byte[] digest = Digests.sha256().digest(challenge.authorization().getBytes(StandardCharsets.US_ASCII));
+        return Certificates.acmeChallenge(challenge.name(), digest, Instant.now(), random);
     }
 
     @Override

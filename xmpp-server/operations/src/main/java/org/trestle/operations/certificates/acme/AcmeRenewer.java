@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.time.Backoff;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.net.SubjectAltNames;
@@ -43,16 +44,13 @@ public final class AcmeRenewer implements AcmeAdminOperations, AutoCloseable {
     /** The interval between checks, which bounds how long a new domain waits for its order. */
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(20);
 
-    private static final Duration INITIAL_BACKOFF = Duration.ofMinutes(5);
+    private static final Backoff ORDER_BACKOFF = new Backoff(Duration.ofMinutes(5), Duration.ofHours(24));
 
     /**
      * The initial backoff after a failed certificate download. It is short, because a download counts against no rate
      * limit of the CA.
      */
-    private static final Duration INITIAL_DOWNLOAD_BACKOFF = Duration.ofSeconds(2);
-
-    private static final Duration MAX_BACKOFF = Duration.ofHours(24);
-    private static final int MAX_DOUBLINGS = 9;
+    private static final Backoff DOWNLOAD_BACKOFF = new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(1024));
 
     /** How long {@link #renew} waits for the order. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
@@ -224,14 +222,14 @@ public final class AcmeRenewer implements AcmeAdminOperations, AutoCloseable {
             // A refusal by the CA has its own alarm, so it does not count as a failure of this task.
             monitor.succeeded();
         } catch (ConsoleException | PkiException unusable) {
-            nextCheck = dependencies.clock().get().plus(INITIAL_BACKOFF);
+            nextCheck = dependencies.clock().get().plus(ORDER_BACKOFF.first());
             log.warn("cannot order a certificate at the moment: {}", unusable.getMessage());
             monitor.failed(unusable);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException unexpected) {
             // Log the exception instead of rethrowing it, which would cancel the periodic task.
-            nextCheck = dependencies.clock().get().plus(INITIAL_BACKOFF);
+            nextCheck = dependencies.clock().get().plus(ORDER_BACKOFF.first());
             log.error("ACME certificate order failed: internal error; will retry", unexpected);
             monitor.failed(unexpected);
         }
@@ -332,9 +330,9 @@ public final class AcmeRenewer implements AcmeAdminOperations, AutoCloseable {
 
     private void recordFailure(int failuresBefore, String prefix, AcmeFailure failed) throws ConsoleException {
         Instant now = dependencies.clock().get();
-        Duration initial = dependencies.rows().finalized() == null ? INITIAL_BACKOFF : INITIAL_DOWNLOAD_BACKOFF;
-        Duration pause = initial.multipliedBy(1L << Math.min(failuresBefore, MAX_DOUBLINGS));
-        Instant next = now.plus(pause.compareTo(MAX_BACKOFF) < 0 ? pause : MAX_BACKOFF);
+        Backoff backoff = dependencies.rows().finalized() == null ? ORDER_BACKOFF : DOWNLOAD_BACKOFF;
+        Duration pause = backoff.pause(failuresBefore);
+        Instant next = now.plus(pause);
         Instant allowed = failed.notBefore();
         if (allowed != null && allowed.isAfter(next)) {
             next = allowed;

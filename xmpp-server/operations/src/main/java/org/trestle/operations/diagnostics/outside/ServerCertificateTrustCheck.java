@@ -1,16 +1,13 @@
 package org.trestle.operations.diagnostics.outside;
 
-import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
 
@@ -68,34 +65,22 @@ public final class ServerCertificateTrustCheck {
     }
 
     private boolean isTrusted(List<X509Certificate> chain) {
-        try {
-            KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
-            roots.load(null, null);
-            for (int i = 0; i < privateRoots.size(); i++) {
-                roots.setCertificateEntry("root" + i, privateRoots.get(i));
-            }
-            return (!privateRoots.isEmpty() && isTrusted(chain, roots)) || isTrusted(chain, null);
-        } catch (GeneralSecurityException | IOException noKeyStore) {
-            return false;
-        }
+        return (!privateRoots.isEmpty() && isTrusted(chain, privateRoots)) || isTrusted(chain, null);
     }
 
     /**
      * Returns whether the certificate chain leads to one of {@code roots}, or to this host's trust store if
      * {@code roots} is null.
      */
-    private static boolean isTrusted(List<X509Certificate> chain, @Nullable KeyStore roots)
-            throws GeneralSecurityException {
-        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(roots);
-        X509TrustManager manager = (X509TrustManager) factory.getTrustManagers()[0];
-        if (manager.getAcceptedIssuers().length == 0) {
-            return false;
-        }
+    private static boolean isTrusted(List<X509Certificate> chain, @Nullable List<X509Certificate> roots) {
         try {
+            X509TrustManager manager = ChainTrustManager.standard(roots);
+            if (manager.getAcceptedIssuers().length == 0) {
+                return false;
+            }
             manager.checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
             return true;
-        } catch (CertificateException rejected) {
+        } catch (GeneralSecurityException rejected) {
             return false;
         }
     }

@@ -2,14 +2,10 @@ package org.trestle.operations.diagnostics.reachability;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,6 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.budget.BoundedMap;
+import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
@@ -99,7 +96,7 @@ public final class ReachabilityReportStore {
 
     /** Returns the token by which a probe verifies that a DNS name reaches this node. The token reveals nothing about the node. */
     static String identity(NodeId node) {
-        return sha256("trestle identity " + node.value()).substring(0, 24);
+        return Digests.sha256Hex("trestle identity " + node.value()).substring(0, 24);
     }
 
     private NodeReachabilityObservations local() {
@@ -169,7 +166,7 @@ public final class ReachabilityReportStore {
      * timed out.
      */
     void announceToken(String token) throws ConsoleException {
-        Await.done(query.query(TOKEN, sha256(token)), QUERY_TIMEOUT);
+        Await.done(query.query(TOKEN, Digests.sha256Hex(token)), QUERY_TIMEOUT);
     }
 
     private void addToken(String hash) {
@@ -179,19 +176,10 @@ public final class ReachabilityReportStore {
     }
 
     boolean isValidToken(String token) {
-        String hash = sha256(token);
+        String hash = Digests.sha256Hex(token);
         synchronized (tokens) {
             Long issued = tokens.get(hash);
             return issued != null && parts.nanos().getAsLong() - issued < TICKET_LIFETIME.toNanos();
-        }
-    }
-
-    private static String sha256(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException(impossible);
         }
     }
 }

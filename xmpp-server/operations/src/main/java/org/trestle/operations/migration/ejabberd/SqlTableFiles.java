@@ -1,6 +1,5 @@
 package org.trestle.operations.migration.ejabberd;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
@@ -19,6 +18,7 @@ import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.InputFiles;
 import org.trestle.operations.migration.source.LuaOrErlangValue;
 import org.trestle.operations.migration.source.RecordLimitedInput;
+import org.trestle.protocol.json.Json;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Reads tables from files named {@code TABLE.json}, which hold one JSON object per row, with or without an enclosing array. */
@@ -26,7 +26,6 @@ final class SqlTableFiles {
     static final String SUFFIX = ".json";
 
     private static final int MAX_COLUMNS = 1000;
-    private static final JsonFactory JSON = new JsonFactory();
 
     /** Receives a row, whose columns are the named fields of the term. */
     interface RowHandler {
@@ -59,7 +58,7 @@ final class SqlTableFiles {
         String name = directory + "/" + table + SUFFIX;
         RecordLimitedInput in = new RecordLimitedInput(files.open(name), ByteScanner.MAX_RECORD_BYTES);
         try (in;
-                JsonParser json = JSON.createParser(in)) {
+                JsonParser json = Json.FACTORY.createParser(in)) {
             if (json.nextToken() == null) {
                 // sqlite3 writes nothing for a table without rows, but neither does a command that has failed.
                 sink.leftOut("empty files", table + SUFFIX);

@@ -1,16 +1,13 @@
 package org.trestle.xmpp.stream.transport.bosh;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 
 /**
  * Orders the requests of one BOSH session by request ID, whatever their order of arrival (XEP-0124 14). Confined to the
@@ -103,21 +100,12 @@ public final class BoshWindow {
     /** Whether the request's key hashes to the previous key. Must be called exactly once per request, in order. */
     boolean verifyKey(BoshBody body) {
         String given = body.attribute("key");
-        if (key != null && (given == null || !key.equals(sha1(given)))) {
+        if (key != null && (given == null || !key.equals(Digests.sha1Hex(given)))) {
             return false;
         }
         String fresh = body.attribute("newkey");
         key = fresh != null ? fresh : key == null ? null : given;
         return true;
-    }
-
-    private static String sha1(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("every Java platform must provide SHA-1", missing);
-        }
     }
 
     /**

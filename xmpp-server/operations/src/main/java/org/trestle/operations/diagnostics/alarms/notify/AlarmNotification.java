@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.alarms.notify;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.time.Instant;
 import java.util.Locale;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.protocol.json.Json;
 
 /**
  * A notification about an alarm.
@@ -17,7 +17,6 @@ import org.trestle.base.text.TerminalEscaper;
  * @param suppressed the number of earlier notifications that the rate limit suppressed
  */
 record AlarmNotification(Event event, String id, Alarm alarm, String node, Instant at, int suppressed) {
-    private static final JsonFactory JSON = new JsonFactory();
     private static final int MAX_SUBJECT_CHARS = 150;
 
     enum Event {
@@ -61,7 +60,7 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
 
     byte[] json() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = JSON.createGenerator(bytes)) {
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
             json.writeStartObject();
             json.writeStringField("event", event.name().toLowerCase(Locale.ROOT));
             json.writeStringField("id", id);

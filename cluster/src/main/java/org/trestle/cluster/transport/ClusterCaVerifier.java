@@ -1,6 +1,5 @@
 package org.trestle.cluster.transport;
 
-import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -8,10 +7,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.X509ExtendedTrustManager;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.cluster.api.NodeId;
 
 /**
@@ -19,7 +17,7 @@ import org.trestle.cluster.api.NodeId;
  * valid, and names exactly one node. It also trusts the {@linkplain TransportIdentity#memberCertificates recorded
  * certificates} of the members. The system trust store and host names are ignored.
  */
-final class ClusterCaTrustManager extends X509ExtendedTrustManager {
+final class ClusterCaVerifier {
     private static final String SERVER = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT = "1.3.6.1.5.5.7.3.2";
 
@@ -31,7 +29,7 @@ final class ClusterCaTrustManager extends X509ExtendedTrustManager {
     private final Supplier<Instant> now;
     private final ClockSkewDetector clock;
 
-    ClusterCaTrustManager(
+    ClusterCaVerifier(
             List<X509Certificate> authorities,
             List<X509Certificate> members,
             Supplier<Instant> now,
@@ -102,49 +100,7 @@ final class ClusterCaTrustManager extends X509ExtendedTrustManager {
         throw new CertificateException("the certificate was not issued by this cluster's CA");
     }
 
-    private void check(X509Certificate @Nullable [] chain, boolean asServer) throws CertificateException {
-        if (chain == null || chain.length == 0) {
-            throw new CertificateException("no certificate");
-        }
-        node(List.of(chain), asServer);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, false);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
-            throws CertificateException {
-        check(chain, false);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-            throws CertificateException {
-        check(chain, false);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, true);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
-            throws CertificateException {
-        check(chain, true);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-            throws CertificateException {
-        check(chain, true);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-        return authorities.toArray(X509Certificate[]::new);
+    ChainTrustManager trustManager() {
+        return new ChainTrustManager(authorities, this::node);
     }
 }

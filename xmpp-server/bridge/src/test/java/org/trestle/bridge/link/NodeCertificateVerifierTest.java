@@ -12,19 +12,20 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.net.SubjectAltNames;
 
-final class NodeTrustManagerTest {
+final class NodeCertificateVerifierTest {
     @Test
     void aCertificateWithoutATrustedIssuerNeedsItsFingerprint() throws Exception {
         X509Certificate[] chain = new X509Certificate[1];
-        try (InputStream pem = NodeTrustManagerTest.class.getResourceAsStream("/keys/inspected.crt")) {
+        try (InputStream pem = NodeCertificateVerifierTest.class.getResourceAsStream("/keys/inspected.crt")) {
             chain[0] = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(pem);
         }
         String fingerprint = CertificateFingerprint.of(chain[0]);
-        new NodeTrustManager(List.of(fingerprint), List.of("other.example")).checkServerTrusted(chain, "UNKNOWN");
+        new NodeCertificateVerifier(List.of(fingerprint), List.of("other.example")).verify(List.of(chain), true);
 
-        NodeTrustManager byName = new NodeTrustManager(List.of("0".repeat(64)), SubjectAltNames.of(chain[0]));
-        String refusal = String.valueOf(
-                assertThrows(CertificateException.class, () -> byName.checkServerTrusted(chain, "UNKNOWN"))
+        NodeCertificateVerifier byName =
+                new NodeCertificateVerifier(List.of("0".repeat(64)), SubjectAltNames.of(chain[0]));
+        String refusal =
+                String.valueOf(assertThrows(CertificateException.class, () -> byName.verify(List.of(chain), true))
                         .getMessage());
         assertTrue(refusal.contains(fingerprint) && refusal.contains("bridge init"), refusal);
     }
