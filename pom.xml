@@ -34,7 +34,11 @@
     <module>xmpp-server/features</module>
     <module>xmpp-server/operations</module>
     <module>xmpp-server</module>
+    <module>deploy/fault-histories</module>
+    <module>deploy/benchmarks</module>
+    <module>deploy/simulation</module>
     <module>deploy</module>
+    <module>deploy/system-tests</module>
   </modules>
 
   <properties>
@@ -93,6 +97,8 @@
     <!-- With more test JVMs than cores, tests miss their deadlines because of each other. -->
     <test.forks>1C</test.forks>
     <it.forks>${test.forks}</it.forks>
+    <!-- A directory with the Java modules of another architecture. If it is set, a release includes an archive for that architecture. -->
+    <jmods/>
     <!-- Only ChartTest needs Helm, which is a large download. -->
     <helm.skip>true</helm.skip>
     <!-- The same applies to KeycloakIT and Keycloak. -->
@@ -275,8 +281,24 @@
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>
+        <artifactId>fault-histories</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>benchmarks</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
         <artifactId>xmpp-server</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>deploy</artifactId>
+        <version>${project.version}</version>
+        <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.atomix</groupId>
@@ -655,7 +677,7 @@
           </compilerArgs>
         </configuration>
         <executions>
-          <!-- deploy/src/test/sh/build-elsewhere disables this execution. -->
+          <!-- deploy/system-tests/src/test/sh/build-elsewhere disables this execution. -->
           <execution>
             <id>default-testCompile</id>
           </execution>

@@ -9,12 +9,11 @@
   </parent>
 
   <artifactId>deploy</artifactId>
+  <packaging>pom</packaging>
   <name>Trestle: deploy</name>
-  <description>The distribution, the quickstart, and the tests of whole nodes.</description>
+  <description>The distribution, its packages and the quickstart.</description>
 
   <properties>
-    <!-- A directory with the Java modules of another architecture. If it is set, a release includes an archive for that architecture. -->
-    <jmods/>
     <!-- The JDK whose runtime the archive and the image contain. With "auto", src/package/jdk finds an installed JDK 25. -->
     <runtime.jdk>auto</runtime.jdk>
   </properties>
@@ -22,59 +21,17 @@
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>xmpp-server</artifactId>
     </dependency>
+    <!-- "trestle prepare" trains a node with a load generator, which stays off the class path of the servers. -->
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>base</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>cluster</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.igniterealtime.smack</groupId>
-      <artifactId>smack-java11</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.igniterealtime.smack</groupId>
-      <artifactId>smack-tcp</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.igniterealtime.smack</groupId>
-      <artifactId>smack-im</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.igniterealtime.smack</groupId>
-      <artifactId>smack-extensions</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.igniterealtime.smack</groupId>
-      <artifactId>smack-integration-test</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.igniterealtime.smack</groupId>
-      <artifactId>smack-omemo-signal</artifactId>
-      <scope>test</scope>
+      <artifactId>benchmarks</artifactId>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 
   <build>
-    <!-- The scripts in this directory refer to the JAR, so its name omits the version. -->
-    <finalName>deploy</finalName>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -196,125 +153,6 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Fetches Helm for ChartTest and Keycloak for KeycloakIT, which run them as separate programs. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>helm</id>
-            <phase>process-test-resources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <skip>${helm.skip}</skip>
-              <outputDirectory>${project.build.directory}/helm</outputDirectory>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.marcnuri.helm-java</groupId>
-                  <artifactId>helm-java</artifactId>
-                  <version>${helm.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.marcnuri.helm-java</groupId>
-                  <artifactId>lib-api</artifactId>
-                  <version>${helm.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.marcnuri.helm-java</groupId>
-                  <artifactId>linux-amd64</artifactId>
-                  <version>${helm.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>net.java.dev.jna</groupId>
-                  <artifactId>jna</artifactId>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.slf4j</groupId>
-                  <artifactId>slf4j-api</artifactId>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-          <execution>
-            <id>keycloak</id>
-            <phase>process-test-resources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <skip>${keycloak.skip}</skip>
-              <outputDirectory>${project.build.directory}</outputDirectory>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>org.keycloak</groupId>
-                  <artifactId>keycloak-quarkus-dist</artifactId>
-                  <version>${keycloak.version}</version>
-                  <type>tar.gz</type>
-                  <destFileName>keycloak.tar.gz</destFileName>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!--
-        The tests of whole nodes (*IT) run against the distribution that the package phase has built. One class runs on
-        each core, in an order that ends with short ones.
-      -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <forkCount>${it.forks}</forkCount>
-          <!-- A test that -Dit.test selects belongs to only one of the two executions. -->
-          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-          <runOrder>reversealphabetical</runOrder>
-          <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
-          <trimStackTrace>false</trimStackTrace>
-          <systemPropertyVariables>
-            <!-- With a single dollar sign, Maven would replace the property with an empty string before the plugin sees it. -->
-            <trestle.fork>$${surefire.forkNumber}</trestle.fork>
-            <trestle.distribution>${project.build.directory}/trestle</trestle.distribution>
-            <trestle.jmods>${jmods}</trestle.jmods>
-          </systemPropertyVariables>
-        </configuration>
-        <executions>
-          <!-- Chromium aborts its requests when an address of its host changes, as happens when a test attaches a network of
-               namespaces. Media also stalls on a busy host. The tests with a browser therefore run apart from the others. -->
-          <execution>
-            <id>browser</id>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-            <configuration>
-              <groups>browser &amp; (${test.tags})</groups>
-              <excludedGroups>${it.excludedGroups}</excludedGroups>
-              <!-- Several browsers starve each other on two cores, and take longer than one after another. -->
-              <forkCount>1</forkCount>
-              <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary-browser.xml</summaryFile>
-            </configuration>
-          </execution>
-          <execution>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-            <configuration>
-              <groups>${test.tags}</groups>
-              <excludedGroups>browser,${it.excludedGroups}</excludedGroups>
-              <!-- SharedClusterIT runs these classes on one cluster. -Dit.test still selects each of them. -->
-              <excludes>
-                <exclude>**/ComplianceIT.java</exclude>
-                <exclude>**/ConversationIT.java</exclude>
-                <exclude>**/OtherClientsIT.java</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <!-- Records the version and the commit, and generates the manual pages and the shell completion from the command definitions. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
@@ -347,19 +185,6 @@
               <arguments>
                 <argument>${project.build.directory}/share</argument>
               </arguments>
-            </configuration>
-          </execution>
-          <!-- This plugin is declared after Failsafe, so that the build ends with this message. -->
-          <execution>
-            <id>omitted-tiers</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <skip>${skipTests}</skip>
-              <executable>${project.basedir}/src/test/sh/omitted-tiers</executable>
-              <commandlineArgs>${test.omittedTiers}</commandlineArgs>
             </configuration>
           </execution>
         </executions>
@@ -492,6 +317,7 @@
                   <outputName>trestle.cdx</outputName>
                   <outputFormat>json</outputFormat>
                   <includeBomSerialNumber>false</includeBomSerialNumber>
+                  <includeProvidedScope>false</includeProvidedScope>
                   <includeTestScope>false</includeTestScope>
                   <skipAttach>true</skipAttach>
                 </configuration>

@@ -73,7 +73,12 @@
     </file>
     <!-- The load generator with which "trestle prepare" trains a node. It is not on the class path of any server. -->
     <file>
-      <source>${project.build.directory}/deploy.jar</source>
+      <source>benchmarks/target/benchmarks.jar</source>
+      <outputDirectory>lib/training</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>fault-histories/target/fault-histories.jar</source>
       <outputDirectory>lib/training</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
@@ -146,14 +151,10 @@
   <dependencySets>
     <dependencySet>
       <outputDirectory>lib</outputDirectory>
-      <useProjectArtifact>true</useProjectArtifact>
+      <useProjectArtifact>false</useProjectArtifact>
       <includes>
         <include>org.trestle:*</include>
       </includes>
-      <!-- The simulated bridges and the load generators stay off the class path. -->
-      <excludes>
-        <exclude>org.trestle:deploy</exclude>
-      </excludes>
       <!-- The file names omit the version, because the launcher refers to them. -->
       <outputFileNameMapping>${artifact.artifactId}.${artifact.extension}</outputFileNameMapping>
       <fileMode>0644</fileMode>

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import FakeTimers from "@sinonjs/fake-timers";
 import { JSDOM } from "jsdom";
-import { Call } from "../../../../xmpp-server/admin/src/main/resources/web/guest/call.js";
-import { Client } from "../../../../xmpp-server/admin/src/main/resources/web/guest/client.js";
-import { VideoReduction } from "../../../../xmpp-server/admin/src/main/resources/web/guest/video-reduction.js";
+import { Call } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/call.js";
+import { Client } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/client.js";
+import { VideoReduction } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/video-reduction.js";
 import { Line, peerConnectionClass, socketClass } from "./simulated-network.mjs";
 import { Server } from "./simulated-server.mjs";
 

@@ -1,5 +1,5 @@
 // Takes the screenshots of docs/how-to/web-console.md. Usage, while deploy/quickstart runs and has some users and spaces:
-// PASSWORD=... node console-pictures.mjs https://127.0.0.1:8443/ ../../../../docs/pictures
+// PASSWORD=... node console-pictures.mjs https://127.0.0.1:8443/ ../../../../../docs/pictures
 // Afterwards, reduce their size with "pngquant --force --ext .png 64 console-*.png".
 import { launch } from "./chromium.mjs";
 import { logIn, PHONE } from "./console-user.mjs";

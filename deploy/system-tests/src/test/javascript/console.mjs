@@ -461,7 +461,7 @@ async function charts() {
 /** The node has neither an edge nor a CA, so the page gets the responses that DialoguesTest verifies for these commands. */
 async function edgesAndAcme() {
   assert.equal(await page.getByRole("heading", { name: "Edges" }).count(), 0);
-  const directory = "../../../../xmpp-server/src/test/dialogues/console";
+  const directory = "../../../../../xmpp-server/src/test/dialogues/console";
   const lines = readdirSync(directory).flatMap((file) => readFileSync(`${directory}/${file}`, "utf8").split("\n"));
   const response = (start) => JSON.parse(lines.find((line) => line.startsWith(start)));
   const acme = response('{"enabled":true,"directory":');

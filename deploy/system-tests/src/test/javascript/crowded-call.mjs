@@ -7,7 +7,7 @@ import { launch, visitor } from "./chromium.mjs";
 import { inspect } from "./inspect.mjs";
 
 const [pictures] = process.argv.slice(2);
-const WEB = fileURLToPath(new URL("../../../../xmpp-server/admin/src/main/resources/web", import.meta.url));
+const WEB = fileURLToPath(new URL("../../../../../xmpp-server/admin/src/main/resources/web", import.meta.url));
 const browser = await launch();
 const passed = (step) => console.log(`OK ${step}`);
 const press = (page, name) => page.getByRole("button", { name, exact: true }).first().click();

@@ -2,7 +2,7 @@
 // The browser answers requests for devices late and in any order. perceived-call.mjs runs such sequences in real browsers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LocalMedia } from "../../../../xmpp-server/admin/src/main/resources/web/guest/local-media.js";
+import { LocalMedia } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/local-media.js";
 import { picker } from "./seeded-random.mjs";
 
 const KINDS = ["audio", "video"], SOURCES = { audio: "microphone", video: "camera" };

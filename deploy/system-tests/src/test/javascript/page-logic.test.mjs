@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import ICAL from "ical.js";
-import { calendarFile } from "../../../../xmpp-server/admin/src/main/resources/web/guest/calendar.js";
-import { splitLinks } from "../../../../xmpp-server/admin/src/main/resources/web/guest/links.js";
-import { assess, QualityRating } from "../../../../xmpp-server/admin/src/main/resources/web/guest/quality.js";
-import { selectIceServers } from "../../../../xmpp-server/admin/src/main/resources/web/guest/relays.js";
-import { selectCodecs } from "../../../../xmpp-server/admin/src/main/resources/web/guest/senders.js";
-import { simulcastEncodings } from "../../../../xmpp-server/admin/src/main/resources/web/guest/simulcast.js";
+import { calendarFile } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/calendar.js";
+import { splitLinks } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/links.js";
+import { assess, QualityRating } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/quality.js";
+import { selectIceServers } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/relays.js";
+import { selectCodecs } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/senders.js";
+import { simulcastEncodings } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/simulcast.js";
 
 test("a calendar program reads back any meeting name", () => {
   const link = "https://join.example.com/join/1000?secret=a-b_c", start = new Date("2027-03-28T00:30:00Z");

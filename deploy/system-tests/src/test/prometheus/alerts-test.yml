@@ -1,6 +1,6 @@
 # Unit tests of the alerting rules, for "promtool test rules". Each test lists all alerts that fire.
 rule_files:
-  - ../../dist/conf/examples/prometheus-alerts.yml
+  - ../../../../src/dist/conf/examples/prometheus-alerts.yml
 evaluation_interval: 1m
 tests:
   - name: a healthy cluster

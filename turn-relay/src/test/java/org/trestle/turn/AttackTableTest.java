@@ -54,7 +54,8 @@ final class AttackTableTest {
     }
 
     private static boolean isOfDeploy(String tests, String name) throws IOException {
-        Path source = Path.of("..", "deploy", "src", "test", "java", "org", "trestle", "deploy", tests + ".java");
+        Path source = Path.of(
+                "..", "deploy", "system-tests", "src", "test", "java", "org", "trestle", "deploy", tests + ".java");
         return Files.exists(source) && Files.readString(source).contains("    @Test\n    void " + name + "(");
     }
 

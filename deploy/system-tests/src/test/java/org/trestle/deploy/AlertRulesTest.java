@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @Tag("selection")
 final class AlertRulesTest {
     static final Path RULES = Path.of("src/dist/conf/examples/prometheus-alerts.yml");
-    private static final Path TESTS = Path.of("src/test/prometheus/alerts-test.yml");
+    private static final Path TESTS = Path.of("system-tests/src/test/prometheus/alerts-test.yml");
 
     @Test
     void theRulesPassTheirTests() throws Exception {

@@ -44,7 +44,7 @@ final class ChartTest {
     private String render(String... values) throws Exception {
         Path java = Path.of(System.getProperty("java.home"), "bin/java");
         List<String> command =
-                new ArrayList<>(List.of(java.toString(), "-cp", HELM + "/*", "src/test/helm/Render.java"));
+                new ArrayList<>(List.of(java.toString(), "-cp", HELM + "/*", "system-tests/src/test/helm/Render.java"));
         command.add(folder.resolve("chart").toString());
         command.addAll(List.of(values));
         String output = Shell.run(command.toArray(String[]::new));

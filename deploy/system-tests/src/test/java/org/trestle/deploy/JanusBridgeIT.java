@@ -37,7 +37,7 @@ final class JanusBridgeIT {
                 "--net",
                 PYTHON,
                 "-B",
-                "src/bench/calls",
+                "benchmarks/src/main/python/calls",
                 NodeProcess.DISTRIBUTION.toString(),
                 directory.toString(),
                 "--participants=3",

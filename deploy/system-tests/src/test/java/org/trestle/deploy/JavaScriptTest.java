@@ -14,9 +14,9 @@ final class JavaScriptTest {
         NpmTool.run(
                 "eslint",
                 "--max-warnings=0",
-                "--config=deploy/src/test/javascript/eslint.config.mjs",
+                "--config=deploy/system-tests/src/test/javascript/eslint.config.mjs",
                 "xmpp-server/admin/src/main/resources/web",
-                "deploy/src/test/javascript/*.mjs");
+                "deploy/system-tests/src/test/javascript/*.mjs");
     }
 
     @Test

@@ -24,7 +24,7 @@ final class Kubernetes implements AutoCloseable {
     Kubernetes(Path state, Path image) throws IOException {
         this.state = state;
         Path log = state.resolveSibling("kubernetes.log");
-        process = new ProcessBuilder("src/test/sh/kubernetes", state.toString(), image.toString())
+        process = new ProcessBuilder("system-tests/src/test/sh/kubernetes", state.toString(), image.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

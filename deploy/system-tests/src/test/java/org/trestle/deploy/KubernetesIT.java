@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class KubernetesIT {
 
-    private static final String USERS = "src/test/python/service_users.py";
+    private static final String USERS = "system-tests/src/test/python/service_users.py";
 
     private final List<String> uploads = new ArrayList<>();
     private final TestResources closing = new TestResources();

@@ -13,7 +13,7 @@ import java.util.List;
 /** Runs the tools that npm has installed for the tests. */
 final class NpmTool {
     static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    static final Path FOLDER = ROOT.resolve("deploy/src/test/javascript");
+    static final Path FOLDER = ROOT.resolve("deploy/system-tests/src/test/javascript");
 
     private NpmTool() {}
 
@@ -22,7 +22,7 @@ final class NpmTool {
         Path program = FOLDER.resolve("node_modules/.bin").resolve(tool);
         assumeTrue(
                 Files.isExecutable(program),
-                "skipped: " + tool + " is not installed (npm ci in deploy/src/test/javascript)");
+                "skipped: " + tool + " is not installed (npm ci in deploy/system-tests/src/test/javascript)");
         List<String> command = new ArrayList<>(List.of(program.toString()));
         command.addAll(List.of(arguments));
         run(new File("/dev/null"), command);

@@ -30,8 +30,10 @@ import org.jxmpp.stringprep.XmppStringprepException;
 @ExtendWith(SharedCluster.class)
 @Tag("system")
 class OtherClientsIT {
-    private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
-    private static final Path PYTHON_SCRIPTS = Path.of("src/test/python").toAbsolutePath();
+    private static final Path SCRIPTS =
+            Path.of("system-tests/src/test/javascript").toAbsolutePath();
+    private static final Path PYTHON_SCRIPTS =
+            Path.of("system-tests/src/test/python").toAbsolutePath();
 
     private TestCluster cluster;
 
@@ -92,7 +94,7 @@ class OtherClientsIT {
     void inJavaScript() throws Exception {
         assumeTrue(
                 Files.isDirectory(SCRIPTS.resolve("node_modules/@xmpp/client")),
-                "skipped: @xmpp/client is not installed (npm ci in deploy/src/test/javascript)");
+                "skipped: @xmpp/client is not installed (npm ci in deploy/system-tests/src/test/javascript)");
         try (TestClient rob = TestClient.login(cluster.node(2), "rob", "rob's password", "desk")) {
             answer(rob);
             NodeProcess node = cluster.node(1);

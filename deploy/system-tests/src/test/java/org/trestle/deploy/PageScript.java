@@ -16,7 +16,8 @@ import java.util.Map;
  * for actions that it cannot perform itself. With {@code -Dtrestle.pictures=DIR} it takes screenshots.
  */
 public final class PageScript {
-    private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
+    private static final Path SCRIPTS =
+            Path.of("system-tests/src/test/javascript").toAbsolutePath();
 
     private PageScript() {}
 
@@ -30,7 +31,7 @@ public final class PageScript {
         Programs.need("chromium", "node");
         assumeTrue(
                 Files.isDirectory(SCRIPTS.resolve("node_modules/playwright-core")),
-                "skipped: playwright-core is not installed (npm ci in deploy/src/test/javascript)");
+                "skipped: playwright-core is not installed (npm ci in deploy/system-tests/src/test/javascript)");
     }
 
     /** Runs the script and returns the passed and failed steps, in order. */

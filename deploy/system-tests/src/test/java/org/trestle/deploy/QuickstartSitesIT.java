@@ -31,7 +31,7 @@ final class QuickstartSitesIT {
     void linkDistribution() throws IOException {
         Path target = Files.createDirectories(root.resolve("deploy/target"));
         Files.createSymbolicLink(target.resolve("trestle"), NodeProcess.DISTRIBUTION);
-        Files.createSymbolicLink(target.resolve("deploy.jar"), NodeProcess.DISTRIBUTION.resolveSibling("classes"));
+        Files.createFile(target.resolve("build.properties"));
         Files.copy(Path.of("quickstart"), root.resolve("deploy/quickstart"), StandardCopyOption.COPY_ATTRIBUTES);
     }
 

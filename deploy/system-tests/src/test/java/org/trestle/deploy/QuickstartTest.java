@@ -68,7 +68,7 @@ final class QuickstartTest {
         Files.createFile(root.resolve("pom.xml"));
         Files.createFile(root.resolve("xmpp-server/core/pom.xml"));
         Files.createFile(deploy.resolve("pom.xml"));
-        Files.createFile(deploy.resolve("target/deploy.jar"));
+        Files.createFile(deploy.resolve("target/build.properties"));
         program(bin.resolve("trestle"), NODE);
         program(bin.resolve("xmpp"), CONSOLE);
         script = deploy.resolve("quickstart");

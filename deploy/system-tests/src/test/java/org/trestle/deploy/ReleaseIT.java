@@ -60,7 +60,16 @@ final class ReleaseIT {
         Path other = folder.resolve("another place");
         String others = "export TZ=Asia/Tokyo LC_ALL=C; exec \"$@\"";
         String jmods = "-Djmods=" + System.getProperty("trestle.jmods", "");
-        Shell.run("sh", "-c", others, "sh", "src/test/sh/build-elsewhere", ".", other.toString(), "-Prelease", jmods);
+        Shell.run(
+                "sh",
+                "-c",
+                others,
+                "sh",
+                "system-tests/src/test/sh/build-elsewhere",
+                ".",
+                other.toString(),
+                "-Prelease",
+                jmods);
         Path again = other.resolve("deploy/target");
         List<Path> files = made(TARGET);
         assertTrue(files.size() >= 8, files::toString);

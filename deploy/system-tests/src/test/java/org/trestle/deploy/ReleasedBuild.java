@@ -78,7 +78,7 @@ enum ReleasedBuild {
         try (FileChannel file = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock held = file.lock()) {
             if (held.isValid() && !Files.exists(sources.resolve("built"))) {
-                Shell.run("src/test/sh/build-elsewhere", commit, sources.toString());
+                Shell.run("system-tests/src/test/sh/build-elsewhere", commit, sources.toString());
             }
         }
         return target;

@@ -22,7 +22,9 @@ final class SlixmppComponent implements AutoCloseable {
     private final List<String> events = new CopyOnWriteArrayList<>();
 
     SlixmppComponent(int port, String domain, String secret, Listener listener) throws IOException {
-        String script = Path.of("src/test/python/component.py").toAbsolutePath().toString();
+        String script = Path.of("system-tests/src/test/python/component.py")
+                .toAbsolutePath()
+                .toString();
         ProcessBuilder builder =
                 new ProcessBuilder(Programs.PYTHON, script, "127.0.0.1", Integer.toString(port), domain);
         builder.environment().put("SECRET", secret);

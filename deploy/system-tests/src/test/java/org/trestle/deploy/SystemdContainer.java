@@ -37,7 +37,8 @@ final class SystemdContainer implements AutoCloseable {
             SkipPolicy.skipPart("systemd-nspawn", "the program is not installed");
             return null;
         }
-        Process process = new ProcessBuilder("unshare", "--mount", "src/test/sh/boot", disk.toString(), network)
+        Process process = new ProcessBuilder(
+                        "unshare", "--mount", "system-tests/src/test/sh/boot", disk.toString(), network)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

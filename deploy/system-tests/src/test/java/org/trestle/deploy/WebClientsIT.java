@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(300)
 @Tag("browser")
 final class WebClientsIT {
-    private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
+    private static final Path SCRIPTS =
+            Path.of("system-tests/src/test/javascript").toAbsolutePath();
     private static final String PASSWORD = "alice's password";
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -42,7 +43,7 @@ final class WebClientsIT {
         for (String client : new String[] {"@xmpp/client", "strophe.js", "converse.js"}) {
             assumeTrue(
                     Files.isDirectory(SCRIPTS.resolve("node_modules").resolve(client)),
-                    "skipped: " + client + " is not installed (npm ci in deploy/src/test/javascript)");
+                    "skipped: " + client + " is not installed (npm ci in deploy/system-tests/src/test/javascript)");
         }
         cluster = TestCluster.onLoopback();
         node = cluster.node(1);

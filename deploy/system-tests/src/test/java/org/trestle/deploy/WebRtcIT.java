@@ -28,7 +28,7 @@ final class WebRtcIT {
     static void start() throws Exception {
         Programs.need("chromium", "chromedriver");
         relay = TurnProcess.start(directory);
-        pages = new LocalPages(Path.of("src/test/resources"));
+        pages = new LocalPages(Path.of("system-tests/src/test/resources"));
         browser = Browser.startOrSkip(directory);
         browser.open(pages.address("webrtc.html"));
     }

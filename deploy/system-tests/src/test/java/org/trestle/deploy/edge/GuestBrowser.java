@@ -15,7 +15,8 @@ import org.trestle.deploy.Programs;
 
 /** Chromium on a simulated host, controlled through {@code src/test/javascript/guests.mjs}. Each guest has its own page. */
 final class GuestBrowser implements AutoCloseable {
-    private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
+    private static final Path SCRIPTS =
+            Path.of("system-tests/src/test/javascript").toAbsolutePath();
 
     private final Process process;
     private final Writer commands;
@@ -26,7 +27,7 @@ final class GuestBrowser implements AutoCloseable {
         Programs.need("chromium", "node");
         assumeTrue(
                 Files.isDirectory(SCRIPTS.resolve("node_modules/playwright-core")),
-                "skipped: playwright-core is not installed (npm ci in deploy/src/test/javascript)");
+                "skipped: playwright-core is not installed (npm ci in deploy/system-tests/src/test/javascript)");
         List<String> command = new ArrayList<>(host);
         command.addAll(List.of("env", "no_proxy=*", "node", "guests.mjs", log.toString()));
         process = new ProcessBuilder(command)

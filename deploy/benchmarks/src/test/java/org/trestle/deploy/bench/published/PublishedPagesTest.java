@@ -13,9 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
+import org.trestle.testing.Repository;
 
 final class PublishedPagesTest {
-    private static final Path CHECKOUT = Path.of("..");
+    private static final Path CHECKOUT = Repository.ROOT;
     private static final String STALE = " is stale; run: deploy/bench published --redraw";
 
     @Test
