@@ -32,6 +32,7 @@
     <module>xmpp-server/core</module>
     <module>xmpp-server/admin</module>
     <module>xmpp-server/features</module>
+    <module>xmpp-server/migration</module>
     <module>xmpp-server/operations</module>
     <module>xmpp-server</module>
     <module>deploy/fault-histories</module>
@@ -93,6 +94,8 @@
     <!-- The JUnit tag expression of the tests that run, and the tiers that it omits. The profiles of the other tiers replace both. -->
     <test.tags>!(slow | system | browser | release | kubernetes)</test.tags>
     <test.omittedTiers>slow system browser release extended kubernetes</test.omittedTiers>
+    <!-- With -Donly=MODULE, the modules below that one are compiled, but not tested. -->
+    <unit.skip>${skipTests}</unit.skip>
     <it.excludedGroups>extended</it.excludedGroups>
     <!-- With more test JVMs than cores, tests miss their deadlines because of each other. -->
     <test.forks>1C</test.forks>
@@ -267,6 +270,11 @@
         <artifactId>features</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>migration</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>
@@ -717,6 +725,28 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Fails the build if a module declares a dependency that its code does not use. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>no-unused-dependencies</id>
+            <phase>package</phase>
+            <goals>
+              <goal>analyze-only</goal>
+            </goals>
+            <configuration>
+              <failOnWarning>true</failOnWarning>
+              <!-- Libraries of tests and of the runtime are often loaded by name, which the analysis cannot see. -->
+              <ignoreNonCompile>true</ignoreNonCompile>
+              <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
+              <!-- Every module inherits the annotations, even one without main code. -->
+              <ignoredDependencies>org.jspecify:jspecify</ignoredDependencies>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -739,6 +769,7 @@
           <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. -->
           <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
+          <skipTests>${unit.skip}</skipTests>
         </configuration>
         <executions>
           <execution>
@@ -923,6 +954,18 @@
         <test.tags>any() | none()</test.tags>
         <test.omittedTiers/>
         <keycloak.skip>${skipTests}</keycloak.skip>
+      </properties>
+    </profile>
+    <!-- The poms of "core" and "cluster" have the counterparts of this profile. -->
+    <profile>
+      <id>only-one-module</id>
+      <activation>
+        <property>
+          <name>only</name>
+        </property>
+      </activation>
+      <properties>
+        <unit.skip>true</unit.skip>
       </properties>
     </profile>
     <!-- Records the coverage of the tests within one process in target/jacoco.exec; deploy/coverage prints it. -->

@@ -63,6 +63,10 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
+      <artifactId>migration</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
       <artifactId>operations</artifactId>
     </dependency>
     <dependency>

@@ -23,15 +23,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
+import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.web.api.CommandRoute;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.LoginRoute;
 import org.trestle.admin.web.login.TestAdminAccounts;
+import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.net.http.HttpLimits;
-import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.operations.web.TestHttpServer;
-import org.trestle.operations.web.v1.ApiV1Route;
 
 /** Tests the web server with requests that no browser or legitimate script would send. */
 @Timeout(120)

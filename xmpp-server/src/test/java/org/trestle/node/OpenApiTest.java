@@ -25,9 +25,9 @@ import org.trestle.admin.web.api.OpenApiRoute;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.feature.apiv1.ApiV1OpenApiWriter;
 import org.trestle.operations.web.JsonTree;
 import org.trestle.operations.web.TestHttpServer;
-import org.trestle.operations.web.v1.ApiV1OpenApiWriter;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.shell.ConsoleException;
 

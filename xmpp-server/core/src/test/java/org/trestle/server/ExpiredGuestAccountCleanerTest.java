@@ -45,8 +45,9 @@ final class ExpiredGuestAccountCleanerTest {
     private void guest(String jid, Duration life) throws Exception {
         TestCluster.Node node = cluster.node(0);
         await(node.accounts.addGuest(jid, "one", cluster.timers.now().plus(life)));
-        await(node.tables.commit(
-                Change.of().put("of-account.blocking", jid + "/1", new byte[1]).build()));
+        await(node.tables.commit(Change.of()
+                .put("of-account.fast-tokens", jid + "/1", new byte[1])
+                .build()));
     }
 
     @Test
@@ -58,7 +59,7 @@ final class ExpiredGuestAccountCleanerTest {
         cluster.timers.advance(Duration.ofSeconds(1));
         for (TestCluster.Node node : cluster.nodes) {
             assertFalse(node.accounts.exists(GUEST));
-            assertEquals(List.of(), node.tables.rows("of-account.blocking"));
+            assertEquals(List.of(), node.tables.rows("of-account.fast-tokens"));
         }
         StreamError error = guest.ended();
         assertNotNull(error);
@@ -110,7 +111,7 @@ final class ExpiredGuestAccountCleanerTest {
         cluster.node(0).leads = true;
         cluster.timers.advance(HOUR);
         assertEquals(1, cluster.node(2).accounts.list().size());
-        assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size());
+        assertEquals(1, cluster.node(2).tables.rows("of-account.fast-tokens").size());
     }
 
     @ParameterizedTest
@@ -132,7 +133,7 @@ final class ExpiredGuestAccountCleanerTest {
         await(gone);
         assertEquals(
                 1,
-                cluster.node(2).tables.rows("of-account.blocking").size(),
+                cluster.node(2).tables.rows("of-account.fast-tokens").size(),
                 "the row of a guest that has not expired");
     }
 

@@ -8,7 +8,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
 /** External services that the test configures. */
-final class FakeServices implements ExtDiscoServiceProvider {
+public final class FakeServices implements ExtDiscoServiceProvider {
     /** A service with the same credentials for all users. */
     static final Service WITH_ITS_OWN = new Service("turn", "tcp", "turn.example.net", 443);
 
@@ -16,7 +16,7 @@ final class FakeServices implements ExtDiscoServiceProvider {
     private volatile List<Service> services = List.of();
     volatile boolean without;
 
-    void are(Service... now) {
+    public void are(Service... now) {
         services = List.of(now);
         listeners.forEach(Runnable::run);
     }

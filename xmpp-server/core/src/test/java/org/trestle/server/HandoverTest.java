@@ -6,112 +6,22 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.RoomClients.ROOM;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
-import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.stanza.Message;
-import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Resumable sessions survive the drain and the shutdown of their node. */
-final class HandoverTest extends ReplicatedClusterFixture {
-    private static final Duration STEP = Duration.ofMillis(100);
-    private static final int MAX_STEPS = 300;
-
-    private StreamDrainer evacuation(int node) {
-        return cluster.node(node).core.drainer();
-    }
-
-    private void until(BooleanSupplier condition) throws Exception {
-        cluster.settle();
-        for (int step = 0; !condition.getAsBoolean(); step++) {
-            assertTrue(step < MAX_STEPS, "the handover does not finish");
-            cluster.timers.advance(STEP);
-            cluster.settleAll();
-        }
-    }
-
-    private void drain(int node) throws Exception {
-        evacuation(node).drainNode(StreamDrainerTest.OTHERS);
-        until(() -> cluster.node(node).core.remaining().equals(DrainProgress.NOTHING));
-    }
-
-    private void shutDown(int node) throws Exception {
-        CompletableFuture<Void> done = evacuation(node).handOverForShutdown().toCompletableFuture();
-        until(done::isDone);
-    }
-
-    private Binding ofAlice() {
-        return Objects.requireNonNull(cluster.node(2).directory.binding("alice@" + TestCluster.DOMAIN, "a"));
-    }
-
-    private void enterRoom() throws Exception {
-        for (Peer peer : new Peer[] {bob, alice}) {
-            RoomClients.enter(peer, peer.jid.local());
-            cluster.settle();
-            while (!(peer.expect() instanceof Message)) {
-                // The subject follows the occupants' presence.
-            }
-            if (peer == bob) {
-                RoomClients.configure(bob);
-            }
-        }
-        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
-    }
-
-    @Test
-    void aClientOfADrainingNodeResumesElsewhereAndItsRoomSeesNothing() throws Exception {
-        enterRoom();
-        String id = enabled(alice);
-        bob.chat(alice.jid, "received");
-        alice.expectMessage("received");
-
-        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
-        assertNull(alice.ended(), "a stream error makes clients forget their resumption ID");
-        bob.message(Message.Type.GROUPCHAT, ROOM, "meanwhile");
-        bob.expectMessage("meanwhile");
-
-        Peer resumed = resumed(alice, 2, id, 1, 0);
-        resumed.expectMessage("meanwhile");
-        until(() -> cluster.node(0).core.remaining().equals(DrainProgress.NOTHING));
-        resumed.expectNothing();
-        bob.expectNothing();
-    }
-
-    @Test
-    void aDetachedSessionMovesWithItsQueueAndNeedsTheDrainedNodeNoLonger() throws Exception {
-        enterRoom();
-        String id = enabled(alice);
-        alice.chat(bob.jid, "sent");
-        bob.expectMessage("sent");
-        alice.breakConnection();
-        bob.chat(alice.jid, "before");
-        drain(0);
-        assertNotEquals(cluster.node(0).id, ofAlice().node());
-        loseNode(0);
-        bob.message(Message.Type.GROUPCHAT, ROOM, "after");
-        bob.expectMessage("after");
-
-        Peer resumed = resumed(alice, 2, id, 0, 1);
-        resumed.expectMessage("before");
-        resumed.expectMessage("after");
-        resumed.expectNothing();
-        bob.expectNothing();
-    }
+final class HandoverTest extends HandoverFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
@@ -197,7 +107,7 @@ final class HandoverTest extends ReplicatedClusterFixture {
         bob.closeStream();
         enabled(alice);
         cluster.node(0).standbyAcksBlocked = true;
-        evacuation(1).drainNode(StreamDrainerTest.OTHERS);
+        evacuation(1).drainNode(StreamDrainerFixture.OTHERS);
         cluster.settle();
         assertEquals(new DrainProgress(0, 0, null, true), cluster.node(1).core.remaining());
     }
@@ -259,7 +169,7 @@ final class HandoverTest extends ReplicatedClusterFixture {
     @Test
     void afterACancelledDrainTheClientResumesAtTheSameNode() throws Exception {
         String id = enabled(alice);
-        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
+        evacuation(0).drainNode(StreamDrainerFixture.OTHERS);
         assertFalse(evacuation(0).acceptsClients() || evacuation(0).acceptsComponents());
         assertNull(alice.ended());
         evacuation(0).drainNode(null);
@@ -291,7 +201,7 @@ final class HandoverTest extends ReplicatedClusterFixture {
         enabled(alice);
         loseNode(1);
         loseNode(2);
-        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
+        evacuation(0).drainNode(StreamDrainerFixture.OTHERS);
         cluster.timers.advance(Duration.ofSeconds(10));
         cluster.settle();
         assertFalse(alice.isEnded());
@@ -369,8 +279,8 @@ final class HandoverTest extends ReplicatedClusterFixture {
         cluster.log().stall(stopping.id);
         alice.resuming(stopping, new Peer(cluster.loop(), BareJid.of("alice@" + TestCluster.DOMAIN)), id, 0);
         until(() -> cluster.log().held(stopping.id) == 1);
-        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
-        evacuation(1).drainNode(StreamDrainerTest.OTHERS);
+        evacuation(0).drainNode(StreamDrainerFixture.OTHERS);
+        evacuation(1).drainNode(StreamDrainerFixture.OTHERS);
         cluster.settle();
 
         CompletableFuture<Void> done = evacuation(2).handOverForShutdown().toCompletableFuture();

@@ -10,7 +10,7 @@ import org.trestle.base.time.SystemTimers;
 import org.trestle.base.time.Timers;
 
 /** A clock that advances only when the test advances it. */
-final class ManualTimers implements Timers {
+public final class ManualTimers implements Timers {
     private record Task(long due, Runnable run) {}
 
     private final List<Task> tasks = new ArrayList<>();
@@ -61,7 +61,7 @@ final class ManualTimers implements Timers {
         };
     }
 
-    void advance(Duration by) {
+    public void advance(Duration by) {
         long end = now + by.toNanos();
         for (Task next = due(end); next != null; next = due(end)) {
             now = next.due;
@@ -71,7 +71,7 @@ final class ManualTimers implements Timers {
     }
 
     /** Like {@link #advance}, but a periodic task runs once instead of once per period, so that days pass quickly. */
-    void jump(Duration by) {
+    public void jump(Duration by) {
         now += by.toNanos();
         for (Task next = due(now); next != null; next = due(now)) {
             next.run.run();

@@ -45,7 +45,7 @@ import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
  * A client or component of a {@link TestCluster}. The stanzas that it receives are queued in order until the test
  * expects them.
  */
-final class Peer extends PeerInbox {
+public final class Peer extends PeerInbox {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
     volatile EventLoop loop;
@@ -68,7 +68,7 @@ final class Peer extends PeerInbox {
     /** Whether the peer's socket keeps accepting some output. */
     volatile boolean readsSlowly;
 
-    volatile boolean usesConnector;
+    public volatile boolean usesConnector;
 
     private boolean open = true;
     private boolean abandoned;
@@ -89,7 +89,7 @@ final class Peer extends PeerInbox {
     /** The output that has not reached the socket while writes are blocked; null otherwise. */
     private @Nullable List<Stanza> blockedOutput;
 
-    Peer(EventLoop loop, Jid jid) {
+    public Peer(EventLoop loop, Jid jid) {
         super(jid);
         this.loop = loop;
     }
@@ -99,13 +99,13 @@ final class Peer extends PeerInbox {
         return listener instanceof Endpoint endpoint && endpoint.memory().isStalled();
     }
 
-    static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource)
+    public static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource)
             throws Exception {
         return bind(node, loop, account, resource, ConferenceUrlParameters.NONE);
     }
 
     /** Binds a resource for a client with these URL parameters. */
-    static Peer bind(
+    public static Peer bind(
             TestCluster.Node node,
             EventLoop loop,
             BareJid account,
@@ -120,12 +120,12 @@ final class Peer extends PeerInbox {
         return peer;
     }
 
-    BindResult bind(TestCluster.Node node, @Nullable String resource) throws Exception {
+    public BindResult bind(TestCluster.Node node, @Nullable String resource) throws Exception {
         return login(node, resource).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Starts binding a resource without waiting for the result. */
-    CompletableFuture<BindResult> login(TestCluster.Node node, @Nullable String resource) {
+    public CompletableFuture<BindResult> login(TestCluster.Node node, @Nullable String resource) {
         Connection stream = new Connection();
         BareJid account = (BareJid) jid;
         return CompletableFuture.supplyAsync(() -> node.core.clientHost().bind(stream, account, resource), loop)
@@ -168,7 +168,7 @@ final class Peer extends PeerInbox {
         return this;
     }
 
-    Peer send(Stanza stanza) {
+    public Peer send(Stanza stanza) {
         markSent();
         loop.execute(() -> {
             StreamListener server = listener;
@@ -181,7 +181,7 @@ final class Peer extends PeerInbox {
         return this;
     }
 
-    Peer message(Message.Type type, String to, String body) {
+    public Peer message(Message.Type type, String to, String body) {
         return send(new Message(type, Jid.of(to), null, null, null, body(body)));
     }
 
@@ -206,13 +206,13 @@ final class Peer extends PeerInbox {
 
     /** Returns the next stanza without waiting, or null if there is none. */
     @Nullable
-    Stanza next() throws Exception {
+    public Stanza next() throws Exception {
         on(() -> true);
         return inbox.poll();
     }
 
     /** Asserts that no stanza is pending, by pinging the server and expecting the response next. */
-    Peer expectNothing() throws Exception {
+    public Peer expectNothing() throws Exception {
         String id = "nothing-" + NUMBERS.incrementAndGet();
         // An anonymous user reaches no other domain than its own.
         boolean anonymous = AnonymousUsernames.matchesFormat(String.valueOf(jid.local()));
@@ -228,11 +228,11 @@ final class Peer extends PeerInbox {
 
     /** Waits for the stream to end, and returns its stream error or null if there was none. */
     @Nullable
-    StreamError ended() throws Exception {
+    public StreamError ended() throws Exception {
         return ended.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    boolean isEnded() {
+    public boolean isEnded() {
         return ended.isDone();
     }
 
@@ -282,7 +282,7 @@ final class Peer extends PeerInbox {
     }
 
     /** Breaks the connection without ending the stream. */
-    Peer breakConnection() throws Exception {
+    public Peer breakConnection() throws Exception {
         on(() -> {
             terminate(null, true);
             return true;
@@ -292,7 +292,7 @@ final class Peer extends PeerInbox {
     }
 
     /** The client ends its stream. */
-    Peer closeStream() throws Exception {
+    public Peer closeStream() throws Exception {
         on(() -> {
             endedItself = open;
             terminate(null, false);
@@ -304,7 +304,7 @@ final class Peer extends PeerInbox {
 
     /** Enables stream management and returns the resumption ID. */
     @Nullable
-    String enable(boolean resume, int seconds) throws Exception {
+    public String enable(boolean resume, int seconds) throws Exception {
         return on(() -> {
             StreamManagementCallbacks.Enabled enabled = management().enable(resume, seconds);
             assertNotNull(enabled);
@@ -313,7 +313,7 @@ final class Peer extends PeerInbox {
     }
 
     /** Returns the server's side of this peer. */
-    Endpoint endpoint() {
+    public Endpoint endpoint() {
         return assertInstanceOf(Endpoint.class, listener);
     }
 
@@ -372,7 +372,7 @@ final class Peer extends PeerInbox {
     }
 
     /** Resumes this peer's session on the new connection {@code fresh}. */
-    ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
+    public ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
         ResumeResult result = resuming(node, fresh, id, count).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (result instanceof ResumeResult.Resumed resumed) {
             fresh.listener = resumed.listener();

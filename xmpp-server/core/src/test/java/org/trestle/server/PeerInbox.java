@@ -24,7 +24,7 @@ import org.trestle.protocol.xml.Namespaces;
 abstract class PeerInbox {
     final BlockingQueue<Stanza> inbox = new LinkedBlockingQueue<>();
 
-    volatile Jid jid;
+    public volatile Jid jid;
 
     /** Whether presence is discarded on arrival. */
     volatile boolean ignoresPresence;
@@ -33,13 +33,13 @@ abstract class PeerInbox {
         this.jid = jid;
     }
 
-    Stanza expect() throws Exception {
+    public Stanza expect() throws Exception {
         Stanza stanza = inbox.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(stanza, jid + " received no stanza in time");
         return stanza;
     }
 
-    Message expectMessage(String body) throws Exception {
+    public Message expectMessage(String body) throws Exception {
         Message message = assertInstanceOf(Message.class, expect());
         assertEquals(body, body(message));
         return message;
@@ -50,7 +50,7 @@ abstract class PeerInbox {
         return body(assertInstanceOf(Message.class, expect()));
     }
 
-    static Payload body(String text) {
+    public static Payload body(String text) {
         return Message.of(
                         Message.Type.CHAT,
                         null,
@@ -65,7 +65,7 @@ abstract class PeerInbox {
         return element.text();
     }
 
-    Presence expectPresence(Presence.Type type, Jid from) throws Exception {
+    public Presence expectPresence(Presence.Type type, Jid from) throws Exception {
         Presence presence = assertInstanceOf(Presence.class, expect());
         assertEquals(type, presence.type(), presence::toString);
         assertEquals(from, presence.from());
@@ -83,7 +83,7 @@ abstract class PeerInbox {
         assertEquals(Set.of(from), senders);
     }
 
-    Iq expectIq(Iq.Type type, String id) throws Exception {
+    public Iq expectIq(Iq.Type type, String id) throws Exception {
         Iq iq = assertInstanceOf(Iq.class, expect());
         assertEquals(type, iq.type(), iq::toString);
         assertEquals(id, iq.id());
@@ -91,7 +91,7 @@ abstract class PeerInbox {
     }
 
     /** Expects an error with this condition from the recipient of the refused stanza. */
-    Stanza expectError(StanzaError.Condition condition, String from) throws Exception {
+    public Stanza expectError(StanzaError.Condition condition, String from) throws Exception {
         Stanza stanza = expect();
         Element error = stanza.child("error", Namespaces.CLIENT);
         assertNotNull(error, stanza::toString);
@@ -102,7 +102,7 @@ abstract class PeerInbox {
     }
 
     /** Empties the inbox and returns the number of stanzas that it held. */
-    int drained() {
+    public int drained() {
         return inbox.drainTo(new ArrayList<>());
     }
 }

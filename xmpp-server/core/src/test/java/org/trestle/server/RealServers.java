@@ -30,7 +30,7 @@ import org.trestle.xmpp.stream.component.ComponentSettings;
 abstract class RealServers {
     final List<XmppServer> servers = new ArrayList<>();
     EventLoopGroup loops;
-    TestCluster cluster;
+    public TestCluster cluster;
 
     /** Accepts any credentials. */
     static final class AcceptAllMechanisms implements SaslMechanisms {
@@ -73,7 +73,7 @@ abstract class RealServers {
         }
     }
 
-    int size() {
+    public int size() {
         return 2;
     }
 
@@ -82,7 +82,7 @@ abstract class RealServers {
     }
 
     /** Returns the SASL mechanisms of the servers. */
-    SaslMechanisms mechanisms() {
+    public SaslMechanisms mechanisms() {
         return new AcceptAllMechanisms();
     }
 
@@ -130,7 +130,7 @@ abstract class RealServers {
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(90, TimeUnit.SECONDS);
     }
 
-    InetSocketAddress clients(int server) {
+    public InetSocketAddress clients(int server) {
         return servers.get(server).clients().get(0);
     }
 

@@ -8,77 +8,21 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
-import org.trestle.protocol.xml.Namespaces;
-import org.trestle.xmpp.policy.SessionLimits;
-import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Tests acknowledgements and resumption (XEP-0198) above the stream layer. */
-final class ResumptionTest {
-    private static final Duration TIME = Duration.ofMinutes(5);
-    private static final Duration ANSWER = Duration.ofSeconds(30);
-    private static final int MAX_COUNT = 40;
-
-    private TestCluster cluster;
-    private Peer alice;
-    private Peer bob;
-
-    @BeforeEach
-    void start() throws Exception {
-        cluster = new TestCluster(
-                2,
-                new SessionLimits(
-                        50,
-                        5,
-                        1_000_000,
-                        100,
-                        Duration.ofMillis(250),
-                        Duration.ofSeconds(60),
-                        Duration.ofHours(1),
-                        ANSWER,
-                        new StreamManagementLimits(TIME, MAX_COUNT, 1_000_000, 2)));
-        alice = cluster.node(0).client("alice", "a");
-        bob = cluster.node(1).client("bob", "b");
-    }
-
-    @AfterEach
-    void stop() throws Exception {
-        cluster.close();
-    }
-
-    private String enabled(Peer peer) throws Exception {
-        String id = peer.enable(true, 0);
-        assertNotNull(id);
-        return id;
-    }
-
-    private Peer fresh(String account) {
-        return new Peer(cluster.loop(), BareJid.of(account + "@" + TestCluster.DOMAIN));
-    }
-
-    private ResumeResult.Resumed resumed(Peer old, Peer fresh, String id, int count) throws Exception {
-        return assertInstanceOf(ResumeResult.Resumed.class, old.resume(cluster.node(1), fresh, id, count));
-    }
-
-    private double counted(String event) {
-        return cluster.node(1).counted("xmpp.resumption", "event", event);
-    }
+final class ResumptionTest extends ResumptionFixture {
 
     @Test
     void stanzasAreCountedFromTheMomentItIsEnabled() throws Exception {
@@ -368,91 +312,6 @@ final class ResumptionTest {
         phone.expectNothing();
         alice.expectNothing();
         assertEquals(Jid.of("bob@trestle.test/phone"), phone.jid);
-        assertEquals(1, cluster.node(1).counted("xmpp.route.dropped", "why", "elsewhere"));
-    }
-
-    @Test
-    void unacknowledgedMessagesAreStoredOffline() throws Exception {
-        cluster.node(0)
-                .accounts
-                .add("bob@trestle.test", "secret", false)
-                .toCompletableFuture()
-                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        enabled(bob);
-        bob.available(0);
-        alice.message(Message.Type.CHAT, "bob@trestle.test", "to the account");
-        alice.chat(bob.jid, "to the resource");
-        bob.expectMessage("to the account");
-        bob.expectMessage("to the resource");
-        bob.breakConnection();
-        cluster.timers.advance(TIME.plusSeconds(2));
-        bob.on(() -> true);
-        Peer later = cluster.node(0).client("bob", "later").available(0);
-        List<String> bodies = new ArrayList<>();
-        while (bodies.size() < 2) {
-            // The offline store may send pings between the messages.
-            if (later.expect() instanceof Message message) {
-                bodies.add(body(message));
-                assertEquals(
-                        1,
-                        message.children().stream()
-                                .filter(child -> child.is("delay", "urn:xmpp:delay"))
-                                .count());
-            }
-        }
-        assertEquals(List.of("to the account", "to the resource"), bodies);
-        alice.expectNothing();
-    }
-
-    /** A resource that logs in and enables carbons later has not received copies of earlier messages. */
-    @Test
-    void aMessageIsReroutedToAResourceThatEnabledCarbonsLater() throws Exception {
-        enabled(bob);
-        bob.breakConnection();
-        alice.chat(bob.jid, "while nobody else was there");
-        alice.expectNothing();
-        cluster.settle(); // The message is now in the session's queue.
-        Peer phone = cluster.node(0).client("bob", "phone").available(0);
-        phone.send(Iq.of(
-                Iq.Type.SET,
-                null,
-                null,
-                "carbons",
-                Element.of("enable", "urn:xmpp:carbons:2").build()));
-        phone.expectIq(Iq.Type.RESULT, "carbons");
-        cluster.timers.advance(TIME.plusSeconds(2));
-        bob.on(() -> true);
-        phone.expectMessage("while nobody else was there");
-        phone.expectNothing();
-        alice.expectNothing();
-    }
-
-    private static String body(Message message) {
-        Element body = message.child("body", Namespaces.CLIENT);
-        assertNotNull(body);
-        return body.text();
-    }
-
-    @Test
-    void aCarbonIsNotFollowedByTheMessage() throws Exception {
-        Peer phone = cluster.node(0).client("bob", "phone");
-        phone.send(Iq.of(
-                Iq.Type.SET,
-                null,
-                null,
-                "carbons",
-                Element.of("enable", "urn:xmpp:carbons:2").build()));
-        phone.expectIq(Iq.Type.RESULT, "carbons");
-        enabled(bob);
-        alice.chat(bob.jid, "1");
-        bob.expectMessage("1");
-        Message copy = assertInstanceOf(Message.class, phone.expect());
-        assertNotNull(copy.child("received", "urn:xmpp:carbons:2"));
-        bob.breakConnection();
-        cluster.timers.advance(TIME.plusSeconds(2));
-        bob.on(() -> true);
-        phone.expectNothing();
-        alice.expectNothing();
         assertEquals(1, cluster.node(1).counted("xmpp.route.dropped", "why", "elsewhere"));
     }
 }

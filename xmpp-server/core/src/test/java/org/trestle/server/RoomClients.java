@@ -15,7 +15,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
 /** Helpers that act as occupants and inspect the stanzas they receive. */
-final class RoomClients {
+public final class RoomClients {
     static final String MUC = "http://jabber.org/protocol/muc";
     static final String ROOM = "talk@conference.trestle.test";
 
@@ -75,7 +75,7 @@ final class RoomClients {
         return assertInstanceOf(Iq.class, first);
     }
 
-    static Element field(String name, String value) {
+    public static Element field(String name, String value) {
         return Element.of("field", "jabber:x:data")
                 .attribute("var", "muc#roomconfig_" + name)
                 .child("value", value)

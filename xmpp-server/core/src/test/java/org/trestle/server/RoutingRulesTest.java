@@ -1,13 +1,10 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.protocol.stanza.StanzaError.Condition.ITEM_NOT_FOUND;
 import static org.trestle.protocol.stanza.StanzaError.Condition.RECIPIENT_UNAVAILABLE;
 import static org.trestle.protocol.stanza.StanzaError.Condition.REMOTE_SERVER_NOT_FOUND;
 import static org.trestle.protocol.stanza.StanzaError.Condition.SERVICE_UNAVAILABLE;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -16,36 +13,9 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.protocol.xml.Element;
 
 /** Tests each rule of RFC 6121 section 8, with the recipient's sessions on the sender's node and on another. */
-final class RoutingRulesTest {
-    private static final String BOB = "bob@trestle.test";
-    private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
-    private static final Element UNKNOWN =
-            Element.of("query", "urn:example:unknown").build();
-
-    private TestCluster cluster;
-    private Peer alice;
-
-    @BeforeEach
-    void start() throws Exception {
-        cluster = new TestCluster(2);
-        alice = cluster.node(0).client("alice", "a");
-    }
-
-    @AfterEach
-    void stop() throws Exception {
-        cluster.close();
-    }
-
-    private Peer get(String to) {
-        return alice.send(Iq.of(Iq.Type.GET, null, Jid.of(to), "q", PING));
-    }
-
-    private Peer presence(Presence.Type type, String to) {
-        return alice.send(Presence.of(type, null, Jid.of(to)));
-    }
+final class RoutingRulesTest extends RoutingRulesFixture {
 
     // 8.1: no 'to'.
 
@@ -83,38 +53,6 @@ final class RoutingRulesTest {
         presence(Presence.Type.AVAILABLE, "trestle.test");
         alice.send(Iq.of(Iq.Type.RESULT, null, Jid.of("trestle.test"), "old"));
         alice.expectNothing();
-    }
-
-    @Test
-    void discoveryListsTheServerAndItsComponents() throws Exception {
-        cluster.node(1).component("cb2");
-        alice.send(Iq.of(Iq.Type.GET, null, Jid.of("trestle.test"), "i", query("info", null)));
-        String info = alice.expectIq(Iq.Type.RESULT, "i").content().xml();
-        assertEquals(true, info.contains("category='server'") || info.contains("category=\"server\""), info);
-        assertEquals(true, info.contains("urn:xmpp:ping") && info.contains("jabber:iq:version"), info);
-        alice.send(Iq.of(Iq.Type.GET, null, Jid.of("trestle.test"), "t", query("items", null)));
-        String items = alice.expectIq(Iq.Type.RESULT, "t").content().xml();
-        assertEquals(true, items.contains("cb2.trestle.test") && !items.contains("cb1"), items);
-        alice.send(Iq.of(Iq.Type.GET, null, Jid.of("trestle.test"), "n", query("info", "nowhere")));
-        alice.expectError(ITEM_NOT_FOUND, "trestle.test");
-        alice.send(Iq.of(Iq.Type.GET, null, Jid.of("alice@trestle.test"), "a", query("info", null)));
-        String account = alice.expectIq(Iq.Type.RESULT, "a").content().xml();
-        assertEquals(true, account.contains("registered"), account);
-        alice.send(Iq.of(
-                Iq.Type.GET,
-                null,
-                Jid.of("trestle.test"),
-                "v",
-                Element.of("query", "jabber:iq:version").build()));
-        assertEquals(
-                "<query xmlns='jabber:iq:version'><name>Trestle</name><version>test</version></query>",
-                alice.expectIq(Iq.Type.RESULT, "v").content().xml().replace('"', '\''));
-    }
-
-    private static Element query(String what, String node) {
-        return Element.of("query", "http://jabber.org/protocol/disco#" + what)
-                .attribute("node", node)
-                .build();
     }
 
     // 8.5.1: no such user; and 8.5.2.2: no available resource. Both answer alike.
@@ -197,14 +135,6 @@ final class RoutingRulesTest {
         alice.message(Message.Type.ERROR, BOB, "broken");
         alice.expectNothing();
         bob.expectNothing();
-    }
-
-    @Test
-    void aSubscriptionIsBetweenAccounts() throws Exception {
-        Peer bob = cluster.node(1).client("bob", "b").available(0);
-        presence(Presence.Type.SUBSCRIBE, BOB + "/elsewhere");
-        Presence asked = bob.expectPresence(Presence.Type.SUBSCRIBE, Jid.of("alice@trestle.test"));
-        assertEquals(Jid.of(BOB), asked.to());
     }
 
     // 8.5.3.1: the full JID is connected.

@@ -21,11 +21,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.BareJid;
-import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -328,37 +326,6 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         assertEquals(Set.of("1", "2"), both);
         bob.chat(alice.jid, "3");
         fresh.expectMessage("3");
-    }
-
-    @Test
-    void rosterChangesDuringAFailoverArePushed() throws Exception {
-        for (String name : List.of("alice", "bob")) {
-            cluster.node(1)
-                    .accounts
-                    .add(name + "@trestle.test", "secret", false)
-                    .toCompletableFuture()
-                    .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        }
-        String id = enabled(alice);
-        Element roster = Element.of("query", "jabber:iq:roster").build();
-        alice.send(Iq.of(Iq.Type.GET, null, null, "roster", roster));
-        alice.expectIq(Iq.Type.RESULT, "roster");
-        loseNode(0);
-        Peer phone = cluster.node(1).client("alice", "phone");
-        phone.send(Iq.of(
-                Iq.Type.SET,
-                null,
-                null,
-                "add",
-                Element.of("query", "jabber:iq:roster")
-                        .child(Element.of("item", "jabber:iq:roster")
-                                .attribute("jid", "bob@trestle.test")
-                                .build())
-                        .build()));
-        phone.expectIq(Iq.Type.RESULT, "add");
-        Peer again = resumed(alice, 2, id, 1, 1);
-        Iq push = assertInstanceOf(Iq.class, again.expect());
-        assertTrue(push.content().xml().contains("bob@trestle.test"), push.content()::xml);
     }
 
     @Test

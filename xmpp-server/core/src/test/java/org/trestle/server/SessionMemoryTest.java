@@ -18,29 +18,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.BareJid;
-import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** No peer can make a node hold more for sessions than its budgets, and the least trusted consumers pay first. */
 @Tag("slow")
-final class SessionMemoryTest extends SmallMemoryCluster {
-    private List<Peer> detachedAnonymous(int count) throws Exception {
-        List<Peer> all = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            Peer peer = anonymous(0);
-            detach(peer);
-            all.add(peer);
-        }
-        return all;
-    }
+final class SessionMemoryTest extends SessionMemoryFixture {
 
     @ParameterizedTest
     @CsvSource({"0, 200000, 5", "2, 200000, 5", "2, 1, 1200"})
@@ -175,24 +164,6 @@ final class SessionMemoryTest extends SmallMemoryCluster {
     }
 
     @Test
-    void carbonCopiesFromAnotherNodeKeepThePriorityOfTheirSender() throws Exception {
-        Peer phone = account(0, "alice");
-        phone.send(Iq.of(
-                        Iq.Type.SET,
-                        null,
-                        null,
-                        "c",
-                        Element.of("enable", "urn:xmpp:carbons:2").build()))
-                .expectIq(Iq.Type.RESULT, "c");
-        detach(phone);
-        Peer desktop = account(1, "alice");
-        flood(anonymous(2), desktop.jid, 30, 200_000);
-        assertEquals(30, desktop.drained());
-        assertTrue(used(0, SessionBudgets.SESSION_MEMORY) > MIB / 2);
-        assertTrue(isAlive(phone));
-    }
-
-    @Test
     void aBurstAboveTheLimitDoesNotAffectPeersThatKeepUp() throws Exception {
         Peer participant = anonymous(0);
         Peer bob = account(1, "bob");
@@ -238,23 +209,6 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         }
         assertTrue(used(0, SessionBudgets.SESSION_MEMORY) < 7 * MIB);
         assertTrue(sender.drained() > 0);
-    }
-
-    @Test
-    void aRoomsPayloadIsChargedOnceAndAnAnonymousOccupantCannotEndAnAccount() throws Exception {
-        Peer alice = account(0, "alice");
-        Peer bob = account(0, "bob");
-        Peer author = anonymous(1);
-        RoomClients.joinAll(alice, bob, author);
-        detach(alice);
-        detach(bob);
-        flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 5, 100_000);
-        long used = used(0, SessionBudgets.SESSION_MEMORY);
-        assertTrue(used >= 500_000 && used < 600_000, "used: " + used);
-
-        flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 50, 100_000);
-        assertTrue(isAlive(alice) && isAlive(bob));
-        assertTrue(cluster.node(0).counted("xmpp.endpoint.omitted") > 0);
     }
 
     @Test

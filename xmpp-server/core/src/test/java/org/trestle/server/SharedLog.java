@@ -28,7 +28,7 @@ import org.trestle.cluster.state.ClusterState;
  * One log for several nodes in one process. Every node applies an entry before its submit returns, except lagging
  * nodes, which apply it when they catch up.
  */
-final class SharedLog {
+public final class SharedLog {
     private record Waiting(long index, CompletableFuture<Void> done) {}
 
     private record Held(byte[] command, CompletableFuture<byte[]> result) {}
@@ -44,7 +44,7 @@ final class SharedLog {
     private boolean applying;
     private final List<Waiting> waiting = new ArrayList<>();
 
-    ClusterState join(NodeId node, CommittedStoreWriteSink records) {
+    public ClusterState join(NodeId node, CommittedStoreWriteSink records) {
         synchronized (lock) {
             ClusterState state = new ClusterState();
             state.recordSink(records);
@@ -56,21 +56,21 @@ final class SharedLog {
     }
 
     /** Returns the number of entries. */
-    int size() {
+    public int size() {
         synchronized (lock) {
             return entries.size();
         }
     }
 
     /** Returns the size of all entries. */
-    long bytes() {
+    public long bytes() {
         synchronized (lock) {
             return entries.stream().mapToLong(entry -> entry.length).sum();
         }
     }
 
     /** Makes a node stop applying entries, or catch up. */
-    void lag(NodeId node, boolean on) {
+    public void lag(NodeId node, boolean on) {
         synchronized (lock) {
             if (on) {
                 lagging.add(node);
@@ -86,7 +86,7 @@ final class SharedLog {
      * Isolates a node or reconnects it. While it is isolated, its writes fail, it applies nothing, and no other node
      * waits for it.
      */
-    void cut(NodeId node, boolean on) {
+    public void cut(NodeId node, boolean on) {
         synchronized (lock) {
             if (on) {
                 cut.add(node);
@@ -101,21 +101,21 @@ final class SharedLog {
     }
 
     /** The node's commands wait in order, as they do while it has no quorum. */
-    void stall(NodeId node) {
+    public void stall(NodeId node) {
         synchronized (lock) {
             stalled.put(node, new ArrayList<>());
         }
     }
 
     /** The number of commands that wait on a stalled node. */
-    int held(NodeId node) {
+    public int held(NodeId node) {
         synchronized (lock) {
             return stalled.get(node).size();
         }
     }
 
     /** All waiting commands time out. As in the real log, the first one is in flight and may still take effect; the others do not. */
-    void timeOut(NodeId node) {
+    public void timeOut(NodeId node) {
         synchronized (lock) {
             List<Held> held = stalled.get(node);
             List<Held> all = List.copyOf(held);
@@ -128,7 +128,7 @@ final class SharedLog {
     }
 
     /** All waiting commands fail without effect, and the node is no longer stalled. */
-    void failHeld(NodeId node) {
+    public void failHeld(NodeId node) {
         synchronized (lock) {
             for (Held each : stalled.remove(node)) {
                 each.result.completeExceptionally(new ClusterUnavailableException("no quorum"));
@@ -137,7 +137,7 @@ final class SharedLog {
     }
 
     /** The commands of a stalled node reach the log, followed by those that their results cause. */
-    void release(NodeId node) {
+    public void release(NodeId node) {
         synchronized (lock) {
             for (Held each : stalled.remove(node)) {
                 end(node).submit(each.command).thenAccept(each.result::complete);
@@ -149,7 +149,7 @@ final class SharedLog {
      * Commits the only waiting command of a stalled node. The other nodes apply it at once, as a leader does before its
      * followers. The stalled node applies it and receives the result when the returned task runs.
      */
-    Runnable commitBeforeSubmitterApplies(NodeId node) {
+    public Runnable commitBeforeSubmitterApplies(NodeId node) {
         synchronized (lock) {
             List<Held> waitingCommands = stalled.remove(node);
             assertEquals(1, waitingCommands.size());
@@ -181,7 +181,7 @@ final class SharedLog {
     }
 
     /** Completes when all reachable nodes have applied the entry. */
-    CompletionStage<Void> everywhere(long index) {
+    public CompletionStage<Void> everywhere(long index) {
         synchronized (lock) {
             Waiting wait = new Waiting(index, new CompletableFuture<>());
             waiting.add(wait);
@@ -201,7 +201,7 @@ final class SharedLog {
         });
     }
 
-    ReplicatedLog end(NodeId self) {
+    public ReplicatedLog end(NodeId self) {
         return new End(self);
     }
 

@@ -6,74 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.xmpp.policy.DrainingNodes;
-import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.StreamError.Condition;
 
 /** Draining components and sessions that cannot be resumed. {@link HandoverTest} covers resumable sessions. */
-final class StreamDrainerTest {
-    private static final Duration STEP = Duration.ofMillis(250);
-    static final RedirectTargets OTHERS = new RedirectTargets() {
-        @Override
-        public boolean hasNodes() {
-            return true;
-        }
-
-        @Override
-        public List<String> forClient(ConnectionPeer client) {
-            return List.of("node2:5222", "node3:5222");
-        }
-
-        @Override
-        public List<String> forComponent(ConnectionPeer component) {
-            return List.of("node2:5223", "node3:5223");
-        }
-    };
-
-    private TestCluster cluster;
-    private TestCluster.Node leaving;
-
-    @BeforeEach
-    void start() throws Exception {
-        cluster = new TestCluster(3).withReplication();
-        leaving = cluster.node(0);
-    }
-
-    @AfterEach
-    void stop() throws Exception {
-        cluster.close();
-    }
-
-    private void leave() throws Exception {
-        new DrainingNodes(leaving.tables)
-                .add(leaving.id, Instant.EPOCH)
-                .toCompletableFuture()
-                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        leaving.core.drainer().drainNode(OTHERS);
-        cluster.settle();
-    }
-
-    private void pass(Duration time) throws Exception {
-        for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(STEP)) {
-            cluster.timers.advance(STEP);
-            cluster.settle();
-        }
-    }
-
-    private static void assertRedirected(Peer peer) throws Exception {
-        StreamError error = peer.ended();
-        assertNotNull(error, peer.jid + " has ended its stream itself");
-        assertEquals(Condition.SEE_OTHER_HOST, error.condition());
-    }
+final class StreamDrainerTest extends StreamDrainerFixture {
 
     @Test
     void aClientIsRedirectedAfterAcknowledgingItsStanzas() throws Exception {
@@ -95,29 +33,6 @@ final class StreamDrainerTest {
         Peer again = cluster.node(2).client("alice", "phone");
         bob.chat(again.jid, "two");
         again.expectMessage("two");
-        bob.expectNothing();
-    }
-
-    @Test
-    void unacknowledgedMessagesAreStoredForTheNextSession() throws Exception {
-        Peer alice = leaving.client("alice", "phone");
-        Peer bob = cluster.node(1).client("bob", "desk");
-        assertNotNull(leaving.accounts
-                .add("alice@trestle.test", "secret", false)
-                .toCompletableFuture()
-                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        alice.enable(false, 0);
-        alice.available(0);
-        bob.chat(alice.jid, "one");
-        alice.expectMessage("one");
-        alice.acknowledge(2); // The client's own presence was the first stanza.
-        leave();
-        bob.chat(alice.jid, "two");
-        pass(Duration.ofSeconds(8));
-        assertRedirected(alice);
-        Peer again = cluster.node(2).client("alice", "tablet").available(0);
-        again.expectMessage("two");
-        again.expectNothing();
         bob.expectNothing();
     }
 

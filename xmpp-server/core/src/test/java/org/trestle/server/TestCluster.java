@@ -37,6 +37,7 @@ import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -59,6 +60,7 @@ import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -67,9 +69,9 @@ import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
 
 /** Several servers in one process, with the real router, sessions and components on an in-memory log and bus. */
-final class TestCluster implements AutoCloseable {
-    static final String DOMAIN = "trestle.test";
-    static final long TIMEOUT_SECONDS = 90;
+public final class TestCluster implements AutoCloseable {
+    public static final String DOMAIN = "trestle.test";
+    public static final long TIMEOUT_SECONDS = 90;
 
     /**
      * The event loops that a round trip passes: the client's, the link's, the recipient's, and the same on the way
@@ -83,23 +85,23 @@ final class TestCluster implements AutoCloseable {
     private final AtomicLong frames = new AtomicLong();
     private final TestFeatures features;
     private final SharedLog log = new SharedLog();
-    final ManualTimers timers = new ManualTimers();
+    public final ManualTimers timers = new ManualTimers();
 
     /** The event loops of servers with real sockets, if the bus must call back on them as the real one does. */
     final List<EventLoopGroup> serverLoops = new CopyOnWriteArrayList<>();
 
-    final FakeServices services = new FakeServices();
-    final List<Node> nodes = new CopyOnWriteArrayList<>();
+    public final FakeServices services = new FakeServices();
+    public final List<Node> nodes = new CopyOnWriteArrayList<>();
 
-    TestCluster(int size) throws Exception {
+    public TestCluster(int size) throws Exception {
         this(size, SessionLimits.DEFAULT);
     }
 
-    TestCluster(int size, SessionLimits limits) throws Exception {
+    public TestCluster(int size, SessionLimits limits) throws Exception {
         this(size, limits, TestFeatures.DEFAULT);
     }
 
-    TestCluster(int size, SessionLimits limits, TestFeatures features) throws Exception {
+    public TestCluster(int size, SessionLimits limits, TestFeatures features) throws Exception {
         this.features = features;
         for (int i = 0; i < size; i++) {
             nodes.add(new Node(i, limits));
@@ -114,7 +116,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Enables session replication, so that resumable sessions survive their nodes. */
-    TestCluster withReplication() throws Exception {
+    public TestCluster withReplication() throws Exception {
         for (Node node : nodes) {
             Change level = node.state.memberRowsChange(node.id, 1 << 30);
             assertNotNull(level);
@@ -125,7 +127,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Opens all addresses to guests and to the anonymous users of these domains, as {@code xmpp reach open} does. */
-    TestCluster openToTemporaryUsers(String... domains) throws Exception {
+    public TestCluster openToTemporaryUsers(String... domains) throws Exception {
         Change.Builder change = Change.of();
         Stream.concat(Stream.of(OpenedAddressStore.GUESTS), Stream.of(domains))
                 .forEach(users -> new OpenedAddressStore.Entry(users, OpenedAddressStore.ALL)
@@ -148,11 +150,11 @@ final class TestCluster implements AutoCloseable {
         return node;
     }
 
-    Node node(int index) {
+    public Node node(int index) {
         return nodes.get(index);
     }
 
-    EventLoop loop() {
+    public EventLoop loop() {
         return loops.next();
     }
 
@@ -171,7 +173,7 @@ final class TestCluster implements AutoCloseable {
         return loops.allocatedBytes() + busLoops.allocatedBytes();
     }
 
-    SharedLog log() {
+    public SharedLog log() {
         return log;
     }
 
@@ -179,7 +181,7 @@ final class TestCluster implements AutoCloseable {
      * Waits until all in-flight stanzas have arrived, by draining every client and bus event loop once per possible
      * hop.
      */
-    void settle() throws Exception {
+    public void settle() throws Exception {
         for (int hop = 0; hop < HOPS; hop++) {
             for (Node node : nodes) {
                 node.records.drained().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -193,7 +195,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Like {@link #settle}, but also waits for tasks that were delayed by a few milliseconds. */
-    void settleAll() throws Exception {
+    public void settleAll() throws Exception {
         for (EventLoopGroup group : List.of(loops, busLoops)) {
             for (EventExecutor loop : group) {
                 loop.schedule(() -> {}, 5, TimeUnit.MILLISECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -203,13 +205,13 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Crashes the node. It neither sends nor receives, and the other nodes have not noticed yet. */
-    void kill(Node node) {
+    public void kill(Node node) {
         node.dead = true;
         log.cut(node.id, true);
     }
 
     /** Isolates the node. Frames sent to it stay in flight until it is declared lost. */
-    void cutOff(Node node) {
+    public void cutOff(Node node) {
         node.cutOff = true;
         log.cut(node.id, true);
     }
@@ -218,7 +220,7 @@ final class TestCluster implements AutoCloseable {
      * Commits the entry that declares the node lost, and returns the frames that it has not acknowledged to their
      * senders.
      */
-    void declareLost(Node node) throws Exception {
+    public void declareLost(Node node) throws Exception {
         Node other = nodes.stream()
                 .filter(candidate -> !candidate.dead && !candidate.cutOff)
                 .findFirst()
@@ -263,19 +265,19 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** One server. */
-    final class Node extends TestNodeBus implements Cluster {
+    public final class Node extends TestNodeBus implements Cluster {
         final ReplicatedLog end;
-        final StateMachineTables tables;
+        public final StateMachineTables tables;
         final StateMachineSessionDirectory directory;
         final StandbySelector standbys;
         private final ClusterState state;
         final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
         final CallBridges callBridges;
-        final Accounts accounts;
+        public final Accounts accounts;
         final CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
         final ReplicatedStore store;
-        final RoutingAndSessionWiring core;
-        final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        public final RoutingAndSessionWiring core;
+        public final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final long epoch;
         private final MemberRecord member;
         /** The refused logins that were reported to the operator. */
@@ -287,7 +289,7 @@ final class TestCluster implements AutoCloseable {
         volatile Duration silence = Duration.ZERO;
 
         /** Makes the server on this node behave as it does in a cluster with older members. */
-        volatile int maxLevel = Integer.MAX_VALUE;
+        public volatile int maxLevel = Integer.MAX_VALUE;
 
         volatile boolean serving = true;
         volatile boolean leads;
@@ -339,16 +341,24 @@ final class TestCluster implements AutoCloseable {
                     features.create()));
         }
 
-        Peer client(String account, @Nullable String resource) throws Exception {
+        public Peer client(String account, @Nullable String resource) throws Exception {
             return Peer.bind(this, TestCluster.this.loop(), BareJid.of(account + "@" + DOMAIN), resource);
         }
 
-        Peer component(String name) throws Exception {
+        public Peer component(String name) throws Exception {
             return component(name, "secret-of-" + name);
         }
 
-        Peer component(String name, String secret) throws Exception {
+        public Peer component(String name, String secret) throws Exception {
             return Peer.attach(this, TestCluster.this.loop(), DomainJid.of(name + "." + DOMAIN), secret);
+        }
+
+        public Priority priorityOf(Jid address) {
+            return core.sessions().priorityOf(address);
+        }
+
+        public void drain(RedirectTargets targets) {
+            core.drainer().drainNode(targets);
         }
 
         double counted(String meter, String... tags) {

@@ -25,7 +25,7 @@ abstract class TestNodeBus implements NodeBus {
     /** The bytes in flight on a link at which its senders are paused. */
     private static final int CONGESTED_BYTES = 256 * 1024;
 
-    final NodeId id;
+    public final NodeId id;
 
     final List<EventLoop> lanes;
 

@@ -15,7 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A minimal TCP client with which a test sends raw XML and matches the responses. */
-final class Wire implements AutoCloseable {
+public final class Wire implements AutoCloseable {
     private static final Set<Wire> OPEN = ConcurrentHashMap.newKeySet();
 
     private final Socket socket;
@@ -50,17 +50,17 @@ final class Wire implements AutoCloseable {
     }
 
     /** Returns a client that has authenticated but not bound a resource. */
-    static Wire authenticated(InetSocketAddress address, String account) throws IOException {
+    public static Wire authenticated(InetSocketAddress address, String account) throws IOException {
         return authenticated(address, account, "");
     }
 
     /** Authenticates, and expects the final stream features to match this pattern. */
-    static Wire authenticated(InetSocketAddress address, String account, String feature) throws IOException {
+    public static Wire authenticated(InetSocketAddress address, String account, String feature) throws IOException {
         return authenticated(address, "trestle.test", account, feature);
     }
 
     /** Authenticates with an account of the given domain. */
-    static Wire authenticated(InetSocketAddress address, String domain, String account, String feature)
+    public static Wire authenticated(InetSocketAddress address, String domain, String account, String feature)
             throws IOException {
         Wire wire = new Wire(address);
         String open = "<?xml version='1.0'?><stream:stream to='" + domain + "' version='1.0' xmlns='jabber:client'"
@@ -72,7 +72,7 @@ final class Wire implements AutoCloseable {
     }
 
     /** Returns the SASL PLAIN element for an account. */
-    static String auth(String account) {
+    public static String auth(String account) {
         byte[] plain = ("\0" + account + "\0secret").getBytes(StandardCharsets.UTF_8);
         return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
                 + Base64.getEncoder().encodeToString(plain) + "</auth>";
@@ -90,13 +90,13 @@ final class Wire implements AutoCloseable {
         return wire.send("<handshake>" + TestCluster.digest(header.group(1), secret) + "</handshake>");
     }
 
-    Wire send(String xml) throws IOException {
+    public Wire send(String xml) throws IOException {
         socket.getOutputStream().write(xml.getBytes(StandardCharsets.UTF_8));
         return this;
     }
 
     /** Reads until the pattern matches, and keeps the rest for the next call. */
-    Matcher until(String pattern) throws IOException {
+    public Matcher until(String pattern) throws IOException {
         Pattern expected = Pattern.compile(pattern, Pattern.DOTALL);
         byte[] bytes = new byte[8192];
         while (true) {

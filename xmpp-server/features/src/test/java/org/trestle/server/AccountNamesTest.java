@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
+import org.trestle.feature.jitsi.Conference;
 import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.register.RegisterFeature;
 

@@ -55,12 +55,12 @@ abstract class LdapFixture extends RealServers {
     private @Nullable LdapService service;
 
     @Override
-    int size() {
+    public int size() {
         return 1;
     }
 
     @Override
-    SaslMechanisms mechanisms() {
+    public SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(0);
         DeletedAccountTombstones names =
                 new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry).names();

@@ -71,7 +71,7 @@ final class RevocationTest extends RealServers {
     private int requests;
 
     @Override
-    SaslMechanisms mechanisms() {
+    public SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(servers.size());
         ReplicatedAccountStore store = (ReplicatedAccountStore) node.accounts;
         return new AccountSaslMechanisms(

@@ -25,17 +25,17 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 
 /** A fixture with alice, bob and carol in Alice's room, each on a different node. Dave is not in the room. */
-abstract class RoomFixture {
-    static final String INFO = "<query xmlns='http://jabber.org/protocol/disco#info'/>";
+public abstract class RoomFixture {
+    public static final String INFO = "<query xmlns='http://jabber.org/protocol/disco#info'/>";
 
-    TestCluster cluster;
-    Peer alice;
-    Peer bob;
-    Peer carol;
-    Peer dave;
+    public TestCluster cluster;
+    public Peer alice;
+    public Peer bob;
+    public Peer carol;
+    public Peer dave;
 
     @BeforeEach
-    void start() throws Exception {
+    public void start() throws Exception {
         cluster = new TestCluster(3);
         alice = cluster.node(0).client("alice", "desk");
         bob = cluster.node(1).client("bob", "desk");
@@ -45,12 +45,12 @@ abstract class RoomFixture {
     }
 
     @AfterEach
-    void stop() throws Exception {
+    public void stop() throws Exception {
         cluster.close();
     }
 
     /** Returns the stanzas that the peer receives, up to and including the first match. */
-    static List<Stanza> upTo(Peer who, Predicate<Stanza> last) throws Exception {
+    public static List<Stanza> upTo(Peer who, Predicate<Stanza> last) throws Exception {
         List<Stanza> all = new ArrayList<>();
         do {
             all.add(who.expect());
@@ -58,32 +58,32 @@ abstract class RoomFixture {
         return all;
     }
 
-    static Stanza last(List<Stanza> all) {
+    public static Stanza last(List<Stanza> all) {
         return all.get(all.size() - 1);
     }
 
     /** Returns the next stanza that contains the text. */
-    static Stanza reads(Peer who, String text) throws Exception {
+    public static Stanza reads(Peer who, String text) throws Exception {
         return last(upTo(who, each -> each.content().xml().contains(text)));
     }
 
-    static List<Stanza> ask(Peer who, Iq.Type type, String to, String xml) throws Exception {
+    public static List<Stanza> ask(Peer who, Iq.Type type, String to, String xml) throws Exception {
         return upTo(who.send(Iq.of(type, null, Jid.of(to), "q", Element.parse(xml))), Iq.class::isInstance);
     }
 
-    static Stanza get(Peer who, String xml) throws Exception {
+    public static Stanza get(Peer who, String xml) throws Exception {
         return last(ask(who, Iq.Type.GET, ROOM, xml));
     }
 
-    static Stanza set(Peer who, String xml) throws Exception {
+    public static Stanza set(Peer who, String xml) throws Exception {
         return last(ask(who, Iq.Type.SET, ROOM, xml));
     }
 
-    static String admin(String items) {
+    public static String admin(String items) {
         return "<query xmlns='" + MUC + "#admin'>" + items + "</query>";
     }
 
-    Stanza setting(String name, String value) throws Exception {
+    public Stanza setting(String name, String value) throws Exception {
         return set(
                 alice,
                 "<query xmlns='" + MUC + "#owner'><x xmlns='jabber:x:data' type='submit'>" + field(name, value)
@@ -91,41 +91,41 @@ abstract class RoomFixture {
     }
 
     /** Sends a message with exactly this XML as its content. */
-    static Peer sends(Peer who, Message.Type type, String to, String xml) {
+    public static Peer sends(Peer who, Message.Type type, String to, String xml) {
         return who.send(
                 new Message(type, Jid.of(to), null, null, null, Payload.of(xml.getBytes(StandardCharsets.UTF_8))));
     }
 
     /** Sends a groupchat message and returns its stanza ID. */
-    static String sendGroupchat(Peer who, String bodies) throws Exception {
+    public static String sendGroupchat(Peer who, String bodies) throws Exception {
         String body = "<body>" + bodies + "</body>";
         return stanzaId(reads(sends(who, Message.Type.GROUPCHAT, ROOM, body), body));
     }
 
-    static String stanzaId(Stanza output) {
+    public static String stanzaId(Stanza output) {
         return String.valueOf(Objects.requireNonNull(output.child("stanza-id", "urn:xmpp:sid:0"))
                 .attribute("id"));
     }
 
     /** Joins the room and returns the received stanzas, which end with the subject. */
-    static List<Stanza> enters(Peer who, String nick, Element... more) throws Exception {
+    public static List<Stanza> enters(Peer who, String nick, Element... more) throws Exception {
         return upTo(enter(who, nick, more), each -> each.content().xml().contains("<subject"));
     }
 
     /** Queries the archive and returns the results, followed by the IQ reply. */
-    static List<Stanza> archive(Peer who, String room, String query) throws Exception {
+    public static List<Stanza> archive(Peer who, String room, String query) throws Exception {
         return ask(who, Iq.Type.SET, room, "<query xmlns='urn:xmpp:mam:2' queryid='a&amp;b'>" + query + "</query>")
                 .stream()
                 .filter(each -> each instanceof Iq || each.child("result", "urn:xmpp:mam:2") != null)
                 .toList();
     }
 
-    static String page(String which) {
+    public static String page(String which) {
         return "<set xmlns='http://jabber.org/protocol/rsm'>" + which + "</set>";
     }
 
     /** Returns the message bodies, including forwarded ones. */
-    static List<String> bodies(List<Stanza> all) {
+    public static List<String> bodies(List<Stanza> all) {
         Pattern body = Pattern.compile("<body>(.*?)</body>");
         return all.stream()
                 .flatMap(each -> body.matcher(each.content().xml()).results())
@@ -133,19 +133,19 @@ abstract class RoomFixture {
                 .toList();
     }
 
-    static void assertDone(Stanza answer) {
+    public static void assertDone(Stanza answer) {
         assertFalse(answer.isError(), answer.content()::xml);
     }
 
-    static void assertRefused(Condition why, Stanza answer) {
+    public static void assertRefused(Condition why, Stanza answer) {
         assertHas("<" + why.elementName() + " ", answer);
     }
 
-    static void assertHas(String text, Stanza stanza) {
+    public static void assertHas(String text, Stanza stanza) {
         assertTrue(stanza.content().xml().contains(text), stanza.content()::xml);
     }
 
-    static void assertLacks(String text, Stanza stanza) {
+    public static void assertLacks(String text, Stanza stanza) {
         assertDone(stanza);
         assertFalse(stanza.content().xml().contains(text), stanza.content()::xml);
     }

@@ -20,6 +20,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.StateBudgets;
+import org.trestle.feature.jitsi.Conference;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.protocol.jid.BareJid;

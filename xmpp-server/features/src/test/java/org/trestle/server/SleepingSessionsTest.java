@@ -43,7 +43,7 @@ final class SleepingSessionsTest extends PushFixture {
     }
 
     private void drain(int node) throws Exception {
-        cluster.node(node).core.drainer().drainNode(StreamDrainerTest.OTHERS);
+        cluster.node(node).core.drainer().drainNode(StreamDrainerFixture.OTHERS);
         for (int step = 0; !cluster.node(node).core.remaining().equals(DrainProgress.NOTHING); step++) {
             assertTrue(step < 300, "the handover does not finish");
             advance(Duration.ofMillis(100));

@@ -1,57 +1,25 @@
 package org.trestle.server;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeParts;
 import org.trestle.cluster.api.TableCatalog;
-import org.trestle.feature.bytestreams.SocksCapability;
-import org.trestle.feature.calls.admin.CallsCapability;
-import org.trestle.feature.calls.history.CallHistoryCapability;
-import org.trestle.feature.contact.ContactCapability;
 import org.trestle.feature.devices.DevicesCapability;
-import org.trestle.feature.edge.admin.EdgeCapability;
-import org.trestle.feature.federation.admin.FederationCapability;
-import org.trestle.feature.gateway.GatewayCapability;
-import org.trestle.feature.groups.GroupsCapability;
-import org.trestle.feature.invitation.InvitationCapability;
-import org.trestle.feature.jitsi.admin.JitsiCapability;
-import org.trestle.feature.ldap.LdapCapability;
-import org.trestle.feature.muc.admin.RoomsCapability;
-import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.push.PushCapability;
-import org.trestle.feature.register.RegistrationCapability;
-import org.trestle.feature.spam.SpamCapability;
-import org.trestle.feature.standard.XmppFeatureCatalog;
-import org.trestle.feature.turn.TurnCapability;
-import org.trestle.feature.upload.UploadCapability;
+import org.trestle.testing.Repository;
 import org.trestle.xmpp.feature.Feature;
 
 /**
- * The capabilities that in-process clusters have by default, so that their tests do not need the assembly. The test of
- * another capability passes its own list to {@link TestCluster}.
+ * The capabilities of this module, which in-process clusters have by default. The test of another capability passes its own list to
+ * {@link TestCluster}.
  */
 public final class TestCapabilities implements TestFeatures {
-    public static final List<Capability> ALL = List.of(
-            XmppFeatureCatalog.STANDARD,
-            RoomsCapability.DECLARATION,
-            GatewayCapability.DECLARATION,
-            DevicesCapability.declaration(PushCapability::devices),
-            GroupsCapability.DECLARATION,
-            SpamCapability.DECLARATION,
-            RegistrationCapability.DECLARATION,
-            InvitationCapability.DECLARATION,
-            ContactCapability.DECLARATION,
-            PushCapability.DECLARATION,
-            LdapCapability.DECLARATION,
-            OidcCapability.DECLARATION,
-            JitsiCapability.DECLARATION,
-            CallsCapability.DECLARATION,
-            CallHistoryCapability.DECLARATION,
-            TurnCapability.DECLARATION,
-            FederationCapability.DECLARATION,
-            EdgeCapability.DECLARATION,
-            UploadCapability.DECLARATION,
-            SocksCapability.DECLARATION);
+    public static final List<Capability> ALL = listed();
 
     public static final TableCatalog TABLES = Capability.catalogOf(ALL);
 
@@ -73,5 +41,28 @@ public final class TestCapabilities implements TestFeatures {
     @Override
     public TableCatalog tables() {
         return Capability.catalogOf(capabilities);
+    }
+
+    /** Reads the node's one list from its source, because this module cannot depend on the assembly. */
+    private static List<Capability> listed() {
+        try {
+            String source =
+                    Files.readString(Repository.file("xmpp-server/src/main/java/org/trestle/node/Capabilities.java"));
+            List<Capability> all = new ArrayList<>();
+            Matcher entry = Pattern.compile("(\\w+)\\.(DECLARATION|STANDARD)").matcher(source);
+            while (entry.find()) {
+                Matcher type = Pattern.compile("import (org\\.trestle\\.feature\\..*\\." + entry.group(1) + ");")
+                        .matcher(source);
+                if (type.find()) {
+                    all.add((Capability) Class.forName(type.group(1))
+                            .getField(entry.group(2))
+                            .get(null));
+                }
+            }
+            all.add(DevicesCapability.declaration(PushCapability::devices));
+            return List.copyOf(all);
+        } catch (IOException | ReflectiveOperationException unreadable) {
+            throw new IllegalStateException(unreadable);
+        }
     }
 }

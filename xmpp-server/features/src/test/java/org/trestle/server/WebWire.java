@@ -16,19 +16,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A minimal WebSocket client with which a test sends raw elements and matches the responses. */
-final class WebWire implements AutoCloseable {
+public final class WebWire implements AutoCloseable {
     static final String OPEN = "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='trestle.test' version='1.0'/>";
 
     private final BlockingQueue<String> frames = new LinkedBlockingQueue<>();
     private final CompletableFuture<Integer> closed = new CompletableFuture<>();
     private final WebSocket socket;
 
-    WebWire(int port) throws Exception {
+    public WebWire(int port) throws Exception {
         this(port, "room=balcony");
     }
 
     /** @param query the query string of the URL */
-    WebWire(int port, String query) throws Exception {
+    public WebWire(int port, String query) throws Exception {
         // If the listener runs on another thread, the JDK can miss the end of a connection that directly follows a
         // frame.
         socket = HttpClient.newBuilder()
@@ -84,13 +84,13 @@ final class WebWire implements AutoCloseable {
         return wire;
     }
 
-    WebWire send(String element) throws Exception {
+    public WebWire send(String element) throws Exception {
         socket.sendText(element, true).get(90, TimeUnit.SECONDS);
         return this;
     }
 
     /** Reads frames until one matches the pattern in full. */
-    Matcher until(String pattern) throws Exception {
+    public Matcher until(String pattern) throws Exception {
         Pattern expected = Pattern.compile(pattern, Pattern.DOTALL);
         StringBuilder others = new StringBuilder();
         while (true) {

@@ -68,7 +68,7 @@ final class ConnectionAcceptanceSwitchTest extends WebServers {
 
     @Test
     void aDrainingNodeRefusesUntilTheDrainIsCancelled() throws Exception {
-        servers.get(0).drainNode(StreamDrainerTest.OTHERS);
+        servers.get(0).drainNode(StreamDrainerFixture.OTHERS);
         assertRefuses();
         servers.get(0).drainNode(null);
         assertAccepts();
@@ -115,7 +115,7 @@ final class ConnectionAcceptanceSwitchTest extends WebServers {
                     web.send(ENABLE).until(ENABLED).group(1),
                     bosh.until(bosh.send(ENABLE), "<enabled ").replaceAll(".*" + ENABLED + ".*", "$1"));
 
-            servers.get(0).drainNode(StreamDrainerTest.OTHERS);
+            servers.get(0).drainNode(StreamDrainerFixture.OTHERS);
             assertEquals("", tcp.rest());
             for (String id : ids) {
                 try (Wire elsewhere = Wire.authenticated(clients(1), "alice")) {

@@ -50,7 +50,7 @@ final class Sasl2Test extends WebServers {
     private final List<Wire> wires = new ArrayList<>();
 
     @Override
-    SaslMechanisms mechanisms() {
+    public SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(servers.size());
         ReplicatedAccountStore accounts = (ReplicatedAccountStore) node.accounts;
         return new AccountSaslMechanisms(

@@ -17,7 +17,7 @@ import org.trestle.operations.web.BoshRoute;
 import org.trestle.operations.web.XmppWebSocketRoute;
 
 /** Two complete servers that also accept clients over HTTP. */
-abstract class WebServers extends RealServers {
+public abstract class WebServers extends RealServers {
     /** The limit of unauthenticated connections per address. */
     static final int MAX_UNAUTHENTICATED_CONNECTIONS = 3;
 
@@ -66,7 +66,7 @@ abstract class WebServers extends RealServers {
         httpServers.forEach(HttpServer::close);
     }
 
-    int port(int server) {
+    public int port(int server) {
         return ports.get(server).address().getPort();
     }
 }

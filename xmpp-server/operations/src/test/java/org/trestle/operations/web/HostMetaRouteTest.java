@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.feature.hostmeta.HostMetaRoute;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRouteResponse;
 

@@ -1,0 +1,43 @@
+package org.trestle.server;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
+
+/** The cluster and the helpers of {@link RoutingRulesTest}, and of its counterpart with features. */
+abstract class RoutingRulesFixture {
+    static final String BOB = "bob@trestle.test";
+    static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
+    static final Element UNKNOWN = Element.of("query", "urn:example:unknown").build();
+
+    TestCluster cluster;
+    Peer alice;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = new TestCluster(2);
+        alice = cluster.node(0).client("alice", "a");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        cluster.close();
+    }
+
+    Peer get(String to) {
+        return alice.send(Iq.of(Iq.Type.GET, null, Jid.of(to), "q", PING));
+    }
+
+    Peer presence(Presence.Type type, String to) {
+        return alice.send(Presence.of(type, null, Jid.of(to)));
+    }
+
+    static Element query(String what, String node) {
+        return Element.of("query", "http://jabber.org/protocol/disco#" + what)
+                .attribute("node", node)
+                .build();
+    }
+}

@@ -1,0 +1,17 @@
+package org.trestle.server;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The cluster and the helpers of {@link SessionMemoryTest}, and of its counterpart with features. */
+abstract class SessionMemoryFixture extends SmallMemoryCluster {
+    List<Peer> detachedAnonymous(int count) throws Exception {
+        List<Peer> all = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            Peer peer = anonymous(0);
+            detach(peer);
+            all.add(peer);
+        }
+        return all;
+    }
+}

@@ -1,0 +1,107 @@
+package org.trestle.feature.turn.external;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.time.Timers;
+import org.trestle.feature.turn.external.ExternalTurnServerStatus.Status;
+
+/** Raises alarms for unusable external TURN servers. It tests an allocation on each server once a minute. */
+public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(ExternalTurnAlarms.class);
+    private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
+
+    /** The delay before the first check, which gives a server that starts together with this node time to come up. */
+    private static final Duration INITIAL_DELAY = Duration.ofSeconds(10);
+
+    private final ExternalTurnServerStore relays;
+    private final Timers timers;
+    private final ThreadPoolExecutor thread;
+    private volatile List<Alarm> alarms = List.of();
+    private volatile boolean open = true;
+
+    public ExternalTurnAlarms(ExternalTurnServerStore relays, Timers timers) {
+        this.relays = relays;
+        this.timers = timers;
+        this.thread = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(1), task -> {
+            Thread started = new Thread(task, "relay-alarms");
+            started.setDaemon(true);
+            return started;
+        });
+    }
+
+    public void begin() {
+        timers.after(INITIAL_DELAY, this::scheduleCheck);
+    }
+
+    private void scheduleCheck() {
+        if (!open) {
+            return;
+        }
+        try {
+            thread.execute(this::check);
+        } catch (RejectedExecutionException busy) {
+            log.debug("postponed the check of the external TURN servers: {}", busy.getMessage());
+        }
+        timers.after(CHECK_INTERVAL, this::scheduleCheck);
+    }
+
+    public void check() {
+        List<Alarm> found = new ArrayList<>();
+        for (ExternalTurnServer relay : relays.list()) {
+            Status status = open ? relays.condition(relay, timers.now()).status() : Status.SUCCESS;
+            if (status != Status.SUCCESS) {
+                found.add(alarm(relay, status));
+            }
+        }
+        alarms = List.copyOf(found);
+    }
+
+    private static Alarm alarm(ExternalTurnServer relay, Status status) {
+        String name = "the TURN server " + relay.serverHost();
+        return switch (status) {
+            case AUTHENTICATION_FAILURE ->
+                new Alarm(
+                        Alarm.RELAY_CREDENTIALS_REFUSED,
+                        relay.id(),
+                        status.apiName(),
+                        name + " refuses the credentials that clients are given for it",
+                        "set its username and password, or its sharedSecret, to the values configured on "
+                                + "that server (/api/v1/turnServers/" + relay.id() + ")");
+            case DNS_FAILURE ->
+                new Alarm(
+                        Alarm.RELAY_UNAVAILABLE,
+                        relay.id(),
+                        status.apiName(),
+                        name + " cannot be resolved in DNS",
+                        "correct its serverAddress or its DNS record");
+            case CONNECT_FAILURE, SUCCESS ->
+                new Alarm(
+                        Alarm.RELAY_UNAVAILABLE,
+                        relay.id(),
+                        status.apiName(),
+                        name + " does not respond or refuses to relay",
+                        "check that it is running and that its port is reachable from this node "
+                                + "(/api/v1/turnServers/" + relay.id() + "/status)");
+        };
+    }
+
+    @Override
+    public List<Alarm> now() {
+        return alarms;
+    }
+
+    @Override
+    public void close() {
+        open = false;
+        thread.shutdownNow();
+    }
+}

@@ -1,5 +1,0 @@
-/** Moves accounts and rooms between servers: the commands {@code xmpp import} and {@code xmpp export}. */
-@NullMarked
-package org.trestle.operations.migration;
-
-import org.jspecify.annotations.NullMarked;
