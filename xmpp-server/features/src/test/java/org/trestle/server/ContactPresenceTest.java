@@ -340,4 +340,25 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
         pass(1);
         assertEquals(checks + 1, alice.checks.get());
     }
+
+    /** Most clients log out like this. The session closes before its unavailable presence is committed, so that is never broadcast. */
+    @Test
+    void aContactThatWasAddedAfterItsLoginIsSeenToLogOut() throws Exception {
+        Peer carol = status(cluster.node(0).client("carol", "c"), "here");
+        Peer dave = status(cluster.node(1).client("dave", "d"), "here");
+        cluster.settleAll();
+        carol.send(Presence.of(Presence.Type.SUBSCRIBE, null, dave.jid.bare()));
+        cluster.settleAll();
+        carol.drained();
+        dave.send(Presence.of(Presence.Type.SUBSCRIBED, null, carol.jid.bare()));
+        assertEquals(Map.of(dave.jid, "here"), settledView(carol));
+
+        cluster.log().stall(cluster.node(1).id);
+        dave.send(Presence.of(Presence.Type.UNAVAILABLE, null, null));
+        dave.closeStream();
+        cluster.settleAll();
+        cluster.log().release(cluster.node(1).id);
+
+        assertEquals(Map.of(), settledView(carol));
+    }
 }

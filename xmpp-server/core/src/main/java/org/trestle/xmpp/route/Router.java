@@ -128,7 +128,7 @@ public final class Router implements StanzaRouter {
                 presenceTracker,
                 meters,
                 probe -> dispatch(probe, null));
-        presenceTracker.setDerivedTracking(broadcaster::announcesEndOf);
+        presenceTracker.setDerivedTracking(broadcaster::announcesEndOf, broadcaster::isCached);
 
         FailoverBuffer failoverBuffer =
                 new FailoverBuffer(dependencies, this::realAddressesOf, new FailoverBuffer.Listener() {

@@ -64,6 +64,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final BooleanSupplier serving;
     private final ResourceBudget budget;
     private BiPredicate<Binding, ClientSession> isDerived = (sender, recipient) -> false;
+    private Predicate<Binding> isRecorded = sender -> false;
     private BiConsumer<@Nullable Endpoint, Envelope> unavailableSender = (endpoint, presence) -> {};
 
     /** @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself */
@@ -89,9 +90,14 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         return budget;
     }
 
-    /** @param isDerived whether a session learns of a sender's end without an entry here, because of its subscription */
-    public void setDerivedTracking(BiPredicate<Binding, ClientSession> isDerived) {
+    /**
+     * @param isDerived whether a session learns of a sender's end without an entry here, because of its subscription
+     * @param isRecorded whether this node has a sender's broadcast presence. Without it, the end of a sender that has just become
+     *     unavailable in the directory is not announced, so its recipients need an entry here
+     */
+    public void setDerivedTracking(BiPredicate<Binding, ClientSession> isDerived, Predicate<Binding> isRecorded) {
         this.isDerived = isDerived;
+        this.isRecorded = isRecorded;
     }
 
     private boolean isDerived(PresenceSenderIdentity from, Endpoint recipient) {
@@ -101,7 +107,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         return sender != null
                 && (from.session().isEmpty() || sender.session().equals(from.session()))
                 && recipient instanceof ClientSession session
-                && isDerived.test(sender, session);
+                && isDerived.test(sender, session)
+                && isRecorded.test(sender);
     }
 
     /** Forgets a sender whose unavailable presence a session gets because of its subscription. Runs on its event loop. */

@@ -459,6 +459,11 @@ public final class PresenceBroadcaster
         }
     }
 
+    /** Returns whether this node has the available presence of a session. */
+    public boolean isCached(Binding session) {
+        return Jid.parse(session.account()) instanceof BareJid account && isCached(account, session);
+    }
+
     private boolean isCached(BareJid account, Binding binding) {
         for (PresenceChange each : cache.of(account)) {
             if (each.isAvailable() && each.session().equals(binding.session())) {
