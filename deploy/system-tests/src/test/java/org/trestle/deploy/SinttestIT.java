@@ -61,6 +61,12 @@ final class SinttestIT {
     private static final Pattern STORAGE_TEST_NOT_RUN = Pattern.compile(
             "impossible (Mam|PubSub|Mood|UserTune|Geolocation|HttpFileUpload|FileTransfer|Omemo|MessageEncryption|ReadOnlyDevice|SessionRenegotiation).*");
 
+    /**
+     * This class expects exactly one archived message between two accounts, which all classes of a run share. Smack runs the classes in no
+     * fixed order, so this one gets a run, and thereby accounts, of its own.
+     */
+    private static final String NEEDS_EMPTY_ARCHIVES = "OmemoMamDecryptionTest";
+
     private TestCluster cluster;
 
     @BeforeAll
@@ -94,7 +100,14 @@ final class SinttestIT {
         if (!all) {
             listed.retainAll(Set.of(wanted.split(",")));
         }
-        List<String> results = run(all ? "" : wanted);
+        List<String> results = new ArrayList<>();
+        List<String> together = new ArrayList<>(List.of(wanted.split(",")));
+        if (together.remove(NEEDS_EMPTY_ARCHIVES)) {
+            results.addAll(run(NEEDS_EMPTY_ARCHIVES));
+        }
+        if (!together.isEmpty()) {
+            results.addAll(run(all ? "" : String.join(",", together)));
+        }
         TreeSet<String> passed = passed(results);
         Set<String> notRun = results.stream()
                 .filter(line -> STORAGE_TEST_NOT_RUN.matcher(line).matches())

@@ -5,9 +5,13 @@ import java.security.Security;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.logging.Logger;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.igniterealtime.smack.inttest.SmackIntegrationTestFramework;
 import org.igniterealtime.smack.inttest.XmppConnectionDescriptor;
@@ -15,6 +19,8 @@ import org.igniterealtime.smack.inttest.XmppConnectionManager;
 import org.jivesoftware.smack.XMPPConnection;
 import org.jivesoftware.smack.XMPPConnectionRegistry;
 import org.jivesoftware.smack.packet.Presence;
+import org.jivesoftware.smack.roster.Roster;
+import org.jivesoftware.smack.roster.RosterLoadedListener;
 import org.jivesoftware.smack.tcp.XMPPTCPConnection;
 import org.jivesoftware.smack.tcp.XMPPTCPConnectionConfiguration;
 import org.jivesoftware.smackx.bytestreams.socks5.Socks5Proxy;
@@ -29,6 +35,9 @@ public final class SinttestMain {
     static final String CONNECTION = "listeners-first";
 
     private static final Duration ANSWER_TIME = Duration.ofMillis(500);
+
+    /** The field keeps the logger, and thereby its filter, from being collected. */
+    private static final Logger FRAMEWORK_LOG = Logger.getLogger(SmackIntegrationTestFramework.class.getName());
 
     private SinttestMain() {}
 
@@ -46,7 +55,49 @@ public final class SinttestMain {
         SignalOmemoService.setup();
         Socks5Proxy.setLocalSocks5ProxyEnabled(false); // File transfers must use the server's proxy.
         XMPPConnectionRegistry.addConnectionCreationListener(SinttestMain::answerRequestsBeforeDisconnecting);
+        reloadRostersBeforeEachTest();
         SmackIntegrationTestFramework.main(arguments);
+    }
+
+    /**
+     * A test that resets the contacts removes only the entries that Smack's copy of the roster has. The push for the previous test's last
+     * change may still be on its way, because that test has waited only for the other connection. The framework has no hook
+     * between tests other than its log.
+     */
+    private static void reloadRostersBeforeEachTest() {
+        List<XMPPConnection> connections = new CopyOnWriteArrayList<>();
+        XMPPConnectionRegistry.addConnectionCreationListener(connections::add);
+        FRAMEWORK_LOG.setFilter(record -> {
+            if (record.getMessage().endsWith(" Start")) {
+                connections.stream().filter(XMPPConnection::isAuthenticated).forEach(SinttestMain::reloadRoster);
+            }
+            return true;
+        });
+    }
+
+    private static void reloadRoster(XMPPConnection connection) {
+        Roster roster = Roster.getInstanceFor(connection);
+        CompletableFuture<Void> loaded = new CompletableFuture<>();
+        RosterLoadedListener listener = new RosterLoadedListener() {
+            @Override
+            public void onRosterLoaded(Roster same) {
+                loaded.complete(null);
+            }
+
+            @Override
+            public void onRosterLoadingFailed(Exception failure) {
+                loaded.completeExceptionally(failure);
+            }
+        };
+        roster.addRosterLoadedListener(listener);
+        try {
+            roster.reload();
+            loaded.get(connection.getReplyTimeout(), TimeUnit.MILLISECONDS);
+        } catch (Exception failure) {
+            throw new IllegalStateException("cannot reload the roster of " + connection.getUser(), failure);
+        } finally {
+            roster.removeRosterLoadedListener(listener);
+        }
     }
 
     /**
