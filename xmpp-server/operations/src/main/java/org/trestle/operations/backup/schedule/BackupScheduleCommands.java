@@ -77,6 +77,12 @@ public final class BackupScheduleCommands implements Subsystem {
                     "everySeconds",
                     OutputSchema.NUMBER,
                     status -> status.setting(each -> each.interval().toSeconds()))
+            .optional(
+                    "Counted from",
+                    "at",
+                    OutputSchema.TEXT,
+                    status -> status.setting(each ->
+                            each.anchor().truncatedTo(ChronoUnit.SECONDS).toString()))
             .optional("Backups kept", "keep", OutputSchema.NUMBER, status -> status.setting(BackupSchedule::keep))
             .optional(
                     "Includes S3",
