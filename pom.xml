@@ -741,6 +741,7 @@
               <!-- Libraries of tests and of the runtime are often loaded by name, which the analysis cannot see. -->
               <ignoreNonCompile>true</ignoreNonCompile>
               <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
+              <ignoredNonTestScopedDependencies>*</ignoredNonTestScopedDependencies>
               <!-- Every module inherits the annotations, even one without main code. -->
               <ignoredDependencies>org.jspecify:jspecify</ignoredDependencies>
             </configuration>

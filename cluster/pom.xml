@@ -48,6 +48,7 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-classes</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
@@ -68,10 +69,6 @@
     <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.guava</groupId>
-      <artifactId>guava</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -123,4 +120,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>only-this-module</id>
+      <activation>
+        <property>
+          <name>only</name>
+          <value>cluster</value>
+        </property>
+      </activation>
+      <properties>
+        <unit.skip>false</unit.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>

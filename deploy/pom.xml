@@ -68,6 +68,7 @@
             </goals>
             <configuration>
               <name>trestle</name>
+              <skipPOMs>false</skipPOMs>
               <deb>${project.build.directory}/trestle_${project.version}_all.deb</deb>
               <controlDir>${project.basedir}/src/package/control</controlDir>
               <attach>false</attach>

@@ -16,7 +16,19 @@
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>xmpp-server</artifactId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>turn-relay</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>store</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -28,10 +28,6 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>turn-relay</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>

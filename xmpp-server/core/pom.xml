@@ -28,10 +28,6 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>turn-relay</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>
@@ -119,4 +115,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>only-this-module</id>
+      <activation>
+        <property>
+          <name>only</name>
+          <value>core</value>
+        </property>
+      </activation>
+      <properties>
+        <unit.skip>false</unit.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>

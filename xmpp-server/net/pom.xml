@@ -20,10 +20,6 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>cluster</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>component-auth</artifactId>
     </dependency>
     <dependency>

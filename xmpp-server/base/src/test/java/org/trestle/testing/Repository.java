@@ -58,8 +58,11 @@ public final class Repository {
     /** Returns the Java files below a directory of every module, such as {@code src/main}. */
     public static List<Path> javaFiles(String directory) throws IOException {
         List<Path> all = new ArrayList<>();
-        for (Path module : modules()) {
-            try (Stream<Path> files = Files.walk(module.resolve(directory))) {
+        for (Path root : modules().stream()
+                .map(module -> module.resolve(directory))
+                .filter(Files::exists)
+                .toList()) {
+            try (Stream<Path> files = Files.walk(root)) {
                 files.filter(file -> file.toString().endsWith(".java")).forEach(all::add);
             }
         }
