@@ -56,6 +56,18 @@ final class ArchitecturePageTest {
     }
 
     @Test
+    void thePathOfAStanzaHasAtMostTwelveFiles() throws IOException {
+        String table = Files.readString(PAGE).split("\\| Method \\|", 2)[1].split("\n\n", 2)[0];
+        List<String> classes = REFERENCE
+                .matcher(table)
+                .results()
+                .map(name -> name.group(1))
+                .distinct()
+                .toList();
+        assertTrue(classes.size() > 1 && classes.size() <= 12, classes::toString);
+    }
+
+    @Test
     void unknownNamesAreReported() throws IOException {
         assertEquals(
                 List.of("`NoSuchRouter`", "`Router.noSuchMethod()`"),

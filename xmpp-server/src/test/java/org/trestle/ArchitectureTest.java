@@ -1,12 +1,18 @@
 package org.trestle;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,7 +20,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.architecture.ArchitectureRules;
+import org.trestle.base.budget.Limit;
+import org.trestle.node.Capabilities;
 import org.trestle.testing.Repository;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.session.ClientSession;
 
 /** Checks the rules within {@code xmpp-server} and its nested modules. The compiler enforces those between modules. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -60,15 +70,17 @@ final class ArchitectureTest {
 
     @ParameterizedTest
     @CsvSource({
+        "xmpp-server/base, base",
         "xmpp-server/protocol, protocol",
         "xmpp-server/net, net",
         "xmpp-server/store, store",
         "xmpp-server/runtime, runtime",
         "xmpp-server/edge, edge",
         "xmpp-server/bridge, bridge",
-        "xmpp-server/core, xmpp",
+        "xmpp-server/core, xmpp server",
         "xmpp-server/admin, admin",
-        "xmpp-server/features, feature server",
+        "xmpp-server/features, feature",
+        "xmpp-server/migration, migration",
         "xmpp-server/operations, operations",
         "xmpp-server, node"
     })
@@ -87,8 +99,9 @@ final class ArchitectureTest {
     @Test
     void onlyCommandsAndBackgroundWorkBlock() {
         rules.neverSleeps()
-                .neverBlocks(packages(
-                        "node runtime admin operations feature.upload feature.turn feature.ldap feature.edge bridge"))
+                .neverBlocks(
+                        packages(
+                                "node runtime admin operations migration feature.imports feature.upload feature.turn feature.ldap feature.edge bridge"))
                 .hasNoSynchronizedMethods()
                 .usesNoDefaultExecutors();
     }
@@ -126,6 +139,32 @@ final class ArchitectureTest {
                 .confines(XMPP + "replication", XMPP + "replication", SERVER)
                 .keepsOut(SERVER, "org.trestle.feature..")
                 .confines(XMPP + "route.delivery", XMPP + "route..", "org.trestle.feature.federation..", SERVER);
+    }
+
+    /** The exceptions take part in delivery itself: they are a kind of endpoint, or write from the log or the offline store. */
+    @Test
+    void featuresSeeOnlyTheNarrowInterfacesOfPeers() {
+        rules.holds(noClasses()
+                .that()
+                .resideInAPackage("org.trestle.feature..")
+                .and()
+                .resideOutsideOfPackages(packages("feature.federation feature.muc.delivery feature.offline"))
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(Endpoint.class, ClientSession.class));
+    }
+
+    @Test
+    void everyLimitIsDeclared() throws IOException {
+        Pattern definition = Pattern.compile("(?:new LimitedRate|LimitedResource\\.(?:bytes|count))\\(\\s*\"(.*?)\"");
+        List<String> defined = new ArrayList<>();
+        for (Path file : Repository.javaFiles("src/main")) {
+            definition.matcher(Files.readString(file)).results().forEach(match -> defined.add(match.group(1)));
+        }
+        assertEquals(
+                defined.stream().sorted().toList(),
+                Capabilities.limits().stream().map(Limit::id).sorted().toList(),
+                "list each limit in its capability");
     }
 
     @Test

@@ -5,10 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Tables;
@@ -18,6 +22,8 @@ final class SharedMechanismRulesTest {
         NodeRole role();
     }
 
+    private static final class JsonFactory {}
+
     /** Breaks every rule. */
     static final class PrivateCopies {
         static final int MAX_ATTEMPTS = 3;
@@ -25,6 +31,11 @@ final class SharedMechanismRulesTest {
         final Map<String, String> cache = new LinkedHashMap<>(16, 0.75f, true);
 
         final Supplier<Instant> clock = Instant::now;
+
+        List<Object> factories() throws GeneralSecurityException {
+            return List.of(
+                    MessageDigest.getInstance("SHA-256"), TrustManagerFactory.getInstance("PKIX"), new JsonFactory());
+        }
 
         boolean retries(FeatureServices services, Tables.Outcome outcome) {
             return services.role() == NodeRole.LEADER && !outcome.applied();

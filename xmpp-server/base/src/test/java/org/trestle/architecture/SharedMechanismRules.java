@@ -6,9 +6,14 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchRule;
+import java.security.MessageDigest;
 import java.util.LinkedHashMap;
 import java.util.List;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
 import org.trestle.base.budget.BoundedMap;
+import org.trestle.base.crypto.ChainTrustManager;
+import org.trestle.base.crypto.Digests;
 
 /** Rules that recognize a private copy of a shared mechanism. */
 final class SharedMechanismRules {
@@ -65,7 +70,38 @@ final class SharedMechanismRules {
                     "the machine's wall clock is read", access -> isMachineClock(access.getTarget())))
             .because("Timers.now is the cluster time, which no single clock can move");
 
-    static final List<ArchRule> ALL = List.of(BOUNDED_MAPS, CONDITIONAL_COMMITS, LEADER_TASKS, CLUSTER_TIME);
+    static final ArchRule DIGESTS = noClasses()
+            .that()
+            .doNotBelongToAnyOf(Digests.class)
+            .and()
+            .doNotHaveSimpleName("TlsChannelBindings") // A certificate names its algorithm, which the runtime may lack.
+            .should()
+            .callMethod(MessageDigest.class, "getInstance", String.class)
+            .because("Digests creates them");
+
+    static final ArchRule TRUST_MANAGERS = noClasses()
+            .that()
+            .doNotBelongToAnyOf(ChainTrustManager.class)
+            .and()
+            .doNotHaveSimpleName(
+                    "RemoteServerTrustManager") // It passes the connection on, so that Java verifies the host name.
+            .should()
+            .beAssignableTo(TrustManager.class)
+            .orShould()
+            .callMethod(TrustManagerFactory.class, "getInstance", String.class)
+            .because("ChainTrustManager verifies certificates");
+
+    static final ArchRule JSON = noClasses()
+            .that()
+            .doNotHaveFullyQualifiedName("org.trestle.protocol.json.Json")
+            .should()
+            .callConstructorWhere(DescribedPredicate.describe(
+                    "a JSON factory is created",
+                    call -> call.getTargetOwner().getSimpleName().equals("JsonFactory")))
+            .because("Json has the factory");
+
+    static final List<ArchRule> ALL =
+            List.of(BOUNDED_MAPS, CONDITIONAL_COMMITS, LEADER_TASKS, CLUSTER_TIME, DIGESTS, TRUST_MANAGERS, JSON);
 
     private SharedMechanismRules() {}
 

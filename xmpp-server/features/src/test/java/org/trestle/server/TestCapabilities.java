@@ -49,17 +49,20 @@ public final class TestCapabilities implements TestFeatures {
             String source =
                     Files.readString(Repository.file("xmpp-server/src/main/java/org/trestle/node/Capabilities.java"));
             List<Capability> all = new ArrayList<>();
-            Matcher entry = Pattern.compile("(\\w+)\\.(DECLARATION|STANDARD)").matcher(source);
+            Matcher entry = Pattern.compile("(\\w+)\\.(DECLARATION|STANDARD|declaration\\()")
+                    .matcher(source);
             while (entry.find()) {
                 Matcher type = Pattern.compile("import (org\\.trestle\\.feature\\..*\\." + entry.group(1) + ");")
                         .matcher(source);
-                if (type.find()) {
+                if (entry.group(1).equals("DevicesCapability")) {
+                    all.add(DevicesCapability.declaration(PushCapability::devices));
+                } else if (type.find()) {
                     all.add((Capability) Class.forName(type.group(1))
                             .getField(entry.group(2))
                             .get(null));
                 }
             }
-            all.add(DevicesCapability.declaration(PushCapability::devices));
+
             return List.copyOf(all);
         } catch (IOException | ReflectiveOperationException unreadable) {
             throw new IllegalStateException(unreadable);

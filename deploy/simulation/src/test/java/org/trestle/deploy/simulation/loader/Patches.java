@@ -56,7 +56,7 @@ public final class Patches {
             always("UnacknowledgedFrameStore", "write", frames -> SAVED_FRAMES.put(node(), frames)),
             always("UnacknowledgedFrameStore", "read", none -> SAVED_FRAMES.getOrDefault(node(), List.of())),
             always(
-                    "StreamHookRegistry",
+                    "FeatureDispatcher",
                     "isInfrastructure",
                     account -> account.toString().startsWith("connector@")),
             always("FederationTls", "connect", NOTHING),
