@@ -2,13 +2,11 @@ package org.trestle.cluster.pki;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.HexFormat;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.trestle.base.crypto.Digests;
+import org.trestle.base.crypto.Hmac;
 
 /**
  * An open invitation in the form that the cluster stores.
@@ -42,16 +40,13 @@ public record StoredInvite(String id, String digest, Instant expires) {
     }
 
     static byte[] proof(byte[] key, byte[] request, byte[] binding) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            mac.update(PROOF_CONTEXT);
-            mac.update(ByteBuffer.allocate(4).putInt(binding.length).array());
-            mac.update(binding);
-            return mac.doFinal(request);
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("this Java runtime lacks HMAC-SHA-256", impossible);
-        }
+        return Hmac.of(
+                "HmacSHA256",
+                key,
+                PROOF_CONTEXT,
+                ByteBuffer.allocate(4).putInt(binding.length).array(),
+                binding,
+                request);
     }
 
     @Override

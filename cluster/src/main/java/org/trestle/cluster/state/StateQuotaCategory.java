@@ -52,7 +52,9 @@ enum StateQuotaCategory {
      */
     static final String REVOCATIONS = OF_ACCOUNT + "revocations";
 
+    @SuppressWarnings("ImmutableEnumChecker") // LimitedResource is immutable.
     final LimitedResource resource;
+
     final String label;
     /** The maximum percentage of the state's memory limit that this kind of content may use. */
     final int maxPercent;

@@ -1,12 +1,10 @@
 package org.trestle.turn.credentials;
 
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.util.Base64;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Hmac;
 
 /**
  * The username of time-limited credentials, as in the REST API of other TURN servers. Its form is {@code expiry:name},
@@ -74,12 +72,10 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
 
     /** Derives the password from {@code secret}. */
     static String password(String secret, String username) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA1");
-            mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA1"));
-            return Base64.getEncoder().encodeToString(mac.doFinal(username.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("this Java runtime lacks HmacSHA1", missing);
-        }
+        return Base64.getEncoder()
+                .encodeToString(Hmac.of(
+                        "HmacSHA1",
+                        secret.getBytes(StandardCharsets.UTF_8),
+                        username.getBytes(StandardCharsets.UTF_8)));
     }
 }

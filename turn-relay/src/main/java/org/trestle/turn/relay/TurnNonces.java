@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Base64;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.crypto.Hmac;
 
 /**
  * Creates and verifies stateless nonces (RFC 8489 section 9.2). A nonce consists of a time slot number and an HMAC of
@@ -62,8 +62,8 @@ final class TurnNonces {
     TurnNonces(int lifetimeSeconds, NonceSecret secret) {
         this.slotNanos = lifetimeSeconds * 1_000_000_000L / SLOTS_PER_LIFETIME;
         this.secret = secret;
-        this.mac = hmac();
-        this.keyMac = hmac();
+        this.mac = Hmac.newMac("HmacSHA256");
+        this.keyMac = Hmac.newMac("HmacSHA256");
         init(keyMac, secret.bytes());
     }
 
@@ -146,14 +146,6 @@ final class TurnNonces {
             eras[cacheIndex] = era;
         }
         return keys[cacheIndex];
-    }
-
-    private static Mac hmac() {
-        try {
-            return Mac.getInstance("HmacSHA256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java runtime lacks HmacSHA256", e);
-        }
     }
 
     private static void init(Mac mac, byte[] key) {

@@ -3,9 +3,9 @@ package org.trestle.turn.stun;
 import io.netty.buffer.ByteBuf;
 import java.security.InvalidKeyException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
+import org.trestle.base.crypto.Hmac;
 
 /**
  * Computes and verifies MESSAGE-INTEGRITY and MESSAGE-INTEGRITY-SHA256 (RFC 8489 sections 14.5 and 14.6). It holds one
@@ -15,8 +15,8 @@ public final class MessageIntegrity {
     private static final int SHA1_BYTES = 20;
     private static final int SHA256_BYTES = 32;
 
-    private final Mac sha1 = mac("HmacSHA1");
-    private final Mac sha256 = mac("HmacSHA256");
+    private final Mac sha1 = Hmac.newMac("HmacSHA1");
+    private final Mac sha256 = Hmac.newMac("HmacSHA256");
     private byte[] scratch = new byte[1024];
 
     /** The result of verifying a message with a key. */
@@ -86,14 +86,6 @@ public final class MessageIntegrity {
         }
         mac.update(scratch, 0, length);
         return mac.doFinal();
-    }
-
-    private static Mac mac(String name) {
-        try {
-            return Mac.getInstance(name);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java runtime lacks " + name, e);
-        }
     }
 
     /**

@@ -142,8 +142,7 @@ final class RoutingAndSessionWiring {
         connected = () -> names.connected(cluster.directory());
         RouteHooks hooks = new RouteHooks();
         LogDeliveryQueue fromLog = new LogDeliveryQueue(timers);
-        connectors = new ConnectorSessions(
-                directory, endpoints, fromLog, stanza -> hooks.applyFilters(stanza, null) == null);
+        connectors = new ConnectorSessions(directory, endpoints, stanza -> hooks.applyFilters(stanza, null) == null);
         connectorEvents = directory.listen(connectors);
         DeliveryServices delivery = new DeliveryServices(
                 new CommitBatcher(timers, cluster.tables()::batch), fromLog, replicas, connectors, () -> federation);

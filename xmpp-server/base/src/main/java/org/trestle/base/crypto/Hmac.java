@@ -1,6 +1,7 @@
 package org.trestle.base.crypto;
 
-import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
+import java.security.NoSuchAlgorithmException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -11,13 +12,22 @@ public final class Hmac {
     /** Returns the HMAC of the concatenated {@code parts}. */
     public static byte[] of(String algorithm, byte[] key, byte[]... parts) {
         try {
-            Mac mac = Mac.getInstance(algorithm);
+            Mac mac = newMac(algorithm);
             mac.init(new SecretKeySpec(key, algorithm));
             for (byte[] part : parts) {
                 mac.update(part);
             }
             return mac.doFinal();
-        } catch (GeneralSecurityException missing) {
+        } catch (InvalidKeyException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** Returns an instance without a key, for callers that reuse it. */
+    public static Mac newMac(String algorithm) {
+        try {
+            return Mac.getInstance(algorithm);
+        } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException("this Java runtime lacks " + algorithm, missing);
         }
     }

@@ -18,7 +18,6 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.stream.StreamError;
 
@@ -80,7 +79,6 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
 
     private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
-    private final LogDeliveryQueue queue;
     private final Predicate<Stanza> isAllowed;
     private final List<Consumer<String>> endListeners = new CopyOnWriteArrayList<>();
     private final Object lock = new Object();
@@ -91,14 +89,11 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     private int secondsSinceStart;
 
     /** @param isAllowed applies the routing filters to a stanza, on its recipient's event loop */
-    public ConnectorSessions(
-            ClusterSessionDirectory directory,
-            Endpoints endpoints,
-            LogDeliveryQueue queue,
-            Predicate<Stanza> isAllowed) {
+    public ConnectorSessions(ClusterSessionDirectory directory, Endpoints endpoints, Predicate<Stanza> isAllowed) {
+
         this.directory = directory;
         this.endpoints = endpoints;
-        this.queue = queue;
+
         this.isAllowed = isAllowed;
     }
 

@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -47,17 +46,6 @@ public final class Endpoints {
             checks.computeIfAbsent(endpoint.loop(), loop -> new EndpointChecks())
                     .add(endpoint);
             endpoint.watchStream();
-        });
-    }
-
-    /** Runs {@code task} on each event loop that has endpoints, and passes it the endpoints of that loop. */
-    public void forEachLoop(BiConsumer<EventLoop, Collection<Endpoint>> task) {
-        byLoop.forEach((loop, endpoints) -> {
-            try {
-                loop.execute(() -> task.accept(loop, List.copyOf(endpoints)));
-            } catch (RejectedExecutionException stopped) {
-                byLoop.remove(loop, endpoints);
-            }
         });
     }
 

@@ -2,6 +2,7 @@ package org.trestle.xmpp.feature;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -76,7 +78,14 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private final DiscoRegistry discovery = new DiscoRegistry();
     private SessionPushWakeupHook wakeup = SessionPushWakeupHook.NONE;
     private volatile Predicate<String> reserved = domain -> false;
-    private final StreamHookRegistry offers = new StreamHookRegistry();
+    private final Map<String, PreAuthIqHandler> preAuthHandlers = new HashMap<>();
+    private final Map<Stage, List<Supplier<@Nullable Element>>> advertised = new EnumMap<>(Stage.class);
+    private final List<Function<FullJid, List<Stanza>>> welcomes = new ArrayList<>();
+    private final List<String> inlineFeatures = new ArrayList<>();
+    private final List<InlineBindHandler> inlineHandlers = new ArrayList<>();
+    private Predicate<BareJid> essential = account -> false;
+    private Predicate<BareJid> shortResumption = account -> false;
+
     private Function<String, @Nullable String> guestGroups = guest -> null;
     private final List<ListenerRegistration> subscriptions = new CopyOnWriteArrayList<>();
     private final List<ListenerRegistration> logDeliveries = new CopyOnWriteArrayList<>();
@@ -236,38 +245,51 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
 
     @Override
     public void advertise(Stage stage, Supplier<@Nullable Element> feature) {
-        offers.advertise(stage, feature);
+        advertised.computeIfAbsent(stage, first -> new ArrayList<>()).add(feature);
     }
 
     @Override
     public void inlineBind(@Nullable String namespace, InlineBindHandler handler) {
-        offers.inlineBind(namespace, handler);
+        if (namespace != null) {
+            inlineFeatures.add(namespace);
+        }
+        inlineHandlers.add(handler);
     }
 
     @Override
     public List<String> inlineBindFeatures() {
-        return offers.inlineBindFeatures();
+        return inlineFeatures;
     }
 
     @Override
     public List<InlineBindHandler> inlineBindHandlers() {
-        return offers.inlineBindHandlers();
+        return inlineHandlers;
     }
 
     @Override
     public List<Element> offered(boolean authenticated) {
-        return offers.offered(authenticated);
+        List<Element> offered = new ArrayList<>();
+        Stage stage = authenticated ? Stage.AFTER_LOGIN : Stage.BEFORE_LOGIN;
+        for (Supplier<@Nullable Element> feature : advertised.getOrDefault(stage, List.of())) {
+            Element element = feature.get();
+            if (element != null) {
+                offered.add(element);
+            }
+        }
+        return offered;
     }
 
     @Override
     public void preAuthIq(String name, String namespace, HandlerPolicy policy, PreAuthIqHandler handler) {
         declared.add(new DeclaredHandler.PreAuthRequest(name, namespace, policy));
-        offers.preAuthIq(name, namespace, guard.charging(policy.cost(), handler));
+        preAuthHandlers.put("{" + namespace + "}" + name, guard.charging(policy.cost(), handler));
     }
 
     @Override
     public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, UnauthenticatedClient client) {
-        return offers.preAuthIq(domain, request, client);
+        Payload content = request.content();
+        PreAuthIqHandler handler = preAuthHandlers.get("{" + content.firstNamespace() + "}" + content.firstName());
+        return handler == null ? null : handler.handle(domain, request, client);
     }
 
     @Override
@@ -282,7 +304,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
 
     @Override
     public void markEssential(Predicate<BareJid> accounts) {
-        offers.needs(accounts);
+        essential = essential.or(accounts);
     }
 
     @Override
@@ -307,7 +329,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
 
     @Override
     public void useShortResumption(Predicate<BareJid> accounts) {
-        offers.missesSoon(accounts);
+        shortResumption = shortResumption.or(accounts);
     }
 
     @Override
@@ -326,22 +348,22 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
 
     @Override
     public boolean needsShortResumption(BareJid account) {
-        return offers.needsShortResumption(account);
+        return shortResumption.test(account);
     }
 
     @Override
     public boolean isInfrastructure(BareJid account) {
-        return offers.isInfrastructure(account);
+        return essential.test(account);
     }
 
     @Override
     public void beforeBindResult(Function<FullJid, List<Stanza>> stanzas) {
-        offers.beforeBindResult(stanzas);
+        welcomes.add(stanzas);
     }
 
     @Override
     public List<Stanza> beforeBindResult(FullJid jid) {
-        return offers.beforeBindResult(jid);
+        return welcomes.stream().flatMap(each -> each.apply(jid).stream()).toList();
     }
 
     @Override

@@ -1,7 +1,6 @@
 package org.trestle.feature.edge;
 
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -9,9 +8,8 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Hmac;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
@@ -84,12 +82,6 @@ public final class EdgeCredentials {
     }
 
     static byte[] hmac(byte[] key, String text) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("this Java runtime lacks HmacSHA256", impossible);
-        }
+        return Hmac.of("HmacSHA256", key, text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -26,6 +26,7 @@ import org.trestle.feature.oidc.BrowserSessions.Session;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.protocol.json.Json;
 
 /** Serves {@code /api/sso}, through which the pages read their session, sign out, and manage device passwords. */
 public final class SessionRoute implements JsonRoute {
@@ -195,7 +196,7 @@ public final class SessionRoute implements JsonRoute {
         };
     }
 
-    private static HttpRouteResponse success(JsonResponses.Members members) {
+    private static HttpRouteResponse success(Json.Members members) {
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
             json.writeBooleanField("success", true);
             members.write(json);

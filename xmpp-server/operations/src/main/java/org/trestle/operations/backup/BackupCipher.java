@@ -11,10 +11,10 @@ import java.text.Normalizer;
 import java.util.Arrays;
 import java.util.zip.CRC32;
 import javax.crypto.Cipher;
-import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.crypto.generators.SCrypt;
+import org.trestle.base.crypto.Hmac;
 import org.trestle.runtime.shell.UnusableFileException;
 
 /**
@@ -90,14 +90,8 @@ record BackupCipher(byte[] header, SecretKeySpec key) {
     }
 
     private static byte[] verifier(byte[] keys, byte[] salt) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(keys, KEY_BYTES, KEY_BYTES, "HmacSHA256"));
-            mac.update(LINE);
-            return Arrays.copyOf(mac.doFinal(salt), VERIFIER_BYTES);
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        byte[] key = Arrays.copyOfRange(keys, KEY_BYTES, 2 * KEY_BYTES);
+        return Arrays.copyOf(Hmac.of("HmacSHA256", key, LINE, salt), VERIFIER_BYTES);
     }
 
     private static int checksum(byte[] bytes, int length) {

@@ -21,6 +21,7 @@ import org.trestle.admin.capability.SiteService;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -257,9 +258,7 @@ public final class SiteDrain implements AutoCloseable {
 
     /** Waits for the interval between progress checks. */
     void pause() throws ConsoleException {
-        CompletableFuture<Void> elapsed = new CompletableFuture<>();
-        uses.timers().after(CHECK_INTERVAL, () -> elapsed.complete(null));
-        Await.withoutTimeout(elapsed);
+        Await.withoutTimeout(Retry.pause(uses.timers(), CHECK_INTERVAL));
     }
 
     @Override

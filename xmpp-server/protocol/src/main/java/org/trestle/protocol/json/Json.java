@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ public final class Json {
 
     private static final int MAX_DEPTH = 20;
 
-    /** A callback that writes the name/value pairs of a JSON object. */
+    /** A callback that writes the name/value pairs of a JSON object, or a whole value. */
     @FunctionalInterface
     public interface Members {
         void write(JsonGenerator json) throws IOException;
@@ -29,7 +30,7 @@ public final class Json {
 
     /** Serializes one object. */
     public static String object(Members members) {
-        return text(json -> {
+        return serialize(json -> {
             json.writeStartObject();
             members.write(json);
             json.writeEndObject();
@@ -57,10 +58,22 @@ public final class Json {
 
     /** Serializes a value that consists of the types that {@link #read} returns. */
     public static String text(@Nullable Object value) {
-        return text(json -> write(json, value));
+        return serialize(json -> write(json, value));
     }
 
-    private static String text(Members content) {
+    /** Serializes one value as UTF-8. */
+    public static byte[] bytes(Members content) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator json = FACTORY.createGenerator(bytes)) {
+            content.write(json);
+        } catch (IOException inMemory) {
+            throw new IllegalStateException(inMemory);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Serializes one value. */
+    public static String serialize(Members content) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = FACTORY.createGenerator(text)) {
             content.write(json);

@@ -1,8 +1,5 @@
 package org.trestle.runtime.console;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
-import java.io.StringWriter;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.protocol.json.Json;
 
@@ -29,12 +26,6 @@ record CommandResult<R>(R value, OutputFields<R> fields) {
 
     /** Returns the result as one JSON object on a single line. */
     String json() {
-        StringWriter text = new StringWriter();
-        try (JsonGenerator json = Json.FACTORY.createGenerator(text)) {
-            fields.write(json, value);
-        } catch (IOException inMemory) {
-            throw new IllegalStateException(inMemory);
-        }
-        return text.append('\n').toString();
+        return Json.serialize(json -> fields.write(json, value)) + "\n";
     }
 }

@@ -72,6 +72,7 @@ public final class LogLimiter extends TurboFilter {
         INFO(LOG_INFO_LINES),
         DEBUG(LOG_DEBUG_LINES);
 
+        @SuppressWarnings("ImmutableEnumChecker") // LimitedRate is a record of immutable values.
         final LimitedRate declaration;
 
         Rate(LimitedRate declaration) {

@@ -1,9 +1,7 @@
 package org.trestle.runtime.query;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -19,17 +17,13 @@ public final class StringRowJsonCodec {
     private StringRowJsonCodec() {}
 
     public static byte[] encode(List<List<String>> rows) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator out = Json.FACTORY.createGenerator(bytes)) {
+        return Json.bytes(out -> {
             out.writeStartArray();
             for (List<String> row : rows) {
                 out.writeArray(row.toArray(String[]::new), 0, row.size());
             }
             out.writeEndArray();
-        } catch (IOException inMemory) {
-            throw new UncheckedIOException(inMemory);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /**

@@ -2,7 +2,6 @@ package org.trestle.store.replica;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -13,6 +12,7 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.RateLimit;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
@@ -120,9 +120,7 @@ public final class ReadAccounting {
             if (delay == 0) {
                 return read.get();
             }
-            CompletableFuture<Void> due = new CompletableFuture<>();
-            timers.after(Duration.ofNanos(delay), () -> due.complete(null));
-            return due.thenCompose(now -> read.get());
+            return Retry.pause(timers, Duration.ofNanos(delay)).thenCompose(now -> read.get());
         }
 
         private void loaded(long bytes, boolean isArchivePage) {

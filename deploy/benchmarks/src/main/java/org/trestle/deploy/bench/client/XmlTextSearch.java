@@ -20,12 +20,6 @@ public final class XmlTextSearch {
         return element.substring(quote + 1, element.indexOf(element.charAt(quote), quote + 1));
     }
 
-    /** Returns the text of the first descendant with this name, or an empty string if there is none. */
-    public static String childText(String element, String name) {
-        int end = element.indexOf("</" + name + ">");
-        return end < 0 ? "" : element.substring(element.lastIndexOf('>', end) + 1, end);
-    }
-
     /** Returns the text that labels a stanza with a sequence number. */
     public static String marker(long sequence) {
         return MARKER_START + sequence + "]";

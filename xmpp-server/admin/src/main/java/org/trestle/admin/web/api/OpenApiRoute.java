@@ -12,6 +12,7 @@ import org.trestle.base.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.ConsoleCommand;
 
 /** Serves {@code /api/openapi.json}. It needs no authentication because it is identical on all nodes of a release. */
@@ -19,7 +20,7 @@ public final class OpenApiRoute implements JsonRoute {
     private final LazyCachedResponseBody<String> document;
 
     /** @param otherPaths writes the descriptions of the paths that are not console commands */
-    public OpenApiRoute(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) {
+    public OpenApiRoute(List<ConsoleCommand<?>> commands, Json.Members otherPaths) {
         this.document = new LazyCachedResponseBody<>(() -> OpenApiWriter.of(commands, otherPaths));
     }
 

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.admin.web.body.JsonResponses;
 import org.trestle.admin.web.body.RequestBodyParser;
+import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Usage;
 
@@ -22,11 +23,11 @@ final class OpenApiWriter {
         this.json = json;
     }
 
-    static String of(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) {
+    static String of(List<ConsoleCommand<?>> commands, Json.Members otherPaths) {
         return JsonResponses.object(json -> new OpenApiWriter(json).write(commands, otherPaths));
     }
 
-    private void write(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) throws IOException {
+    private void write(List<ConsoleCommand<?>> commands, Json.Members otherPaths) throws IOException {
         json.writeStringField("openapi", "3.0.3");
         json.writeObjectFieldStart("info");
         json.writeStringField("title", "Trestle");

@@ -1,25 +1,16 @@
 package org.trestle.admin.web.body;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import java.io.IOException;
-import java.io.StringWriter;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.protocol.json.Json;
 
 /** Builds responses that contain one JSON object and must not be cached. */
 public final class JsonResponses {
 
-    /** Writes the members of an object. */
-    @FunctionalInterface
-    public interface Members {
-        void write(JsonGenerator json) throws IOException;
-    }
-
     private JsonResponses() {}
 
-    public static HttpRouteResponse of(HttpResponseStatus status, Members members) {
+    public static HttpRouteResponse of(HttpResponseStatus status, Json.Members members) {
         return of(status, object(members));
     }
 
@@ -43,15 +34,7 @@ public final class JsonResponses {
     }
 
     /** Serializes one object on a single line. */
-    public static String object(Members members) {
-        StringWriter text = new StringWriter();
-        try (JsonGenerator json = Json.FACTORY.createGenerator(text)) {
-            json.writeStartObject();
-            members.write(json);
-            json.writeEndObject();
-        } catch (IOException inMemory) {
-            throw new IllegalStateException(inMemory);
-        }
-        return text.append('\n').toString();
+    public static String object(Json.Members members) {
+        return Json.object(members) + "\n";
     }
 }

@@ -7,12 +7,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -93,9 +93,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             if (ofLoop.getKey().inEventLoop()
                     && ofLoop.getValue().values().stream()
                             .anyMatch(queue -> queue.delaysAcknowledgement(sequenceId, upToNumber))) {
-                CompletableFuture<Void> later = new CompletableFuture<>();
-                timers.after(FORWARDING_CHECK_INTERVAL, () -> later.complete(null));
-                return later;
+                return Retry.pause(timers, FORWARDING_CHECK_INTERVAL);
             }
         }
         return null;

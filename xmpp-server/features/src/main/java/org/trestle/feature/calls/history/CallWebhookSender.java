@@ -1,9 +1,6 @@
 package org.trestle.feature.calls.history;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -71,8 +68,7 @@ final class CallWebhookSender {
     }
 
     private byte[] body(List<CallEvent> events) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+        return Json.bytes(json -> {
             json.writeStartObject();
             // The signature covers this time, so that a receiver can refuse a request that somebody replays later.
             json.writeStringField(
@@ -83,9 +79,6 @@ final class CallWebhookSender {
             }
             json.writeEndArray();
             json.writeEndObject();
-        } catch (IOException inMemory) {
-            throw new UncheckedIOException(inMemory);
-        }
-        return bytes.toByteArray();
+        });
     }
 }

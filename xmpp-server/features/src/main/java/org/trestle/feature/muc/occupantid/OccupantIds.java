@@ -3,12 +3,12 @@ package org.trestle.feature.muc.occupantid;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Base64;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.base.crypto.Hmac;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -23,7 +23,7 @@ public final class OccupantIds {
      * One {@code Mac} per thread. Creating one costs more than computing an occupant ID, and every room message needs
      * an ID.
      */
-    private static final ThreadLocal<Mac> MAC = ThreadLocal.withInitial(OccupantIds::newMac);
+    private static final ThreadLocal<Mac> MAC = ThreadLocal.withInitial(() -> Hmac.newMac("HmacSHA256"));
 
     private OccupantIds() {}
 
@@ -43,14 +43,6 @@ public final class OccupantIds {
             return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(id, 18));
         } catch (InvalidKeyException impossible) {
             throw new IllegalStateException("HmacSHA256 accepts keys of any length", impossible);
-        }
-    }
-
-    private static Mac newMac() {
-        try {
-            return Mac.getInstance("HmacSHA256");
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks HmacSHA256", missing);
         }
     }
 

@@ -20,7 +20,9 @@ public enum RoomMemoryPool {
     /** The pool that is reserved for call bridges, the Jitsi focus and video bridges. */
     RESERVED(RoomLimits.ROOMS_RESERVED, 15, 100);
 
+    @SuppressWarnings("ImmutableEnumChecker") // LimitedResource is immutable.
     final LimitedResource resource;
+
     final int minPercent;
     final int maxPercent;
 

@@ -1,9 +1,5 @@
 package org.trestle.operations.diagnostics.alarms.notify;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.Locale;
 import org.trestle.admin.alarm.Alarm;
@@ -59,8 +55,7 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
     }
 
     byte[] json() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+        return Json.bytes(json -> {
             json.writeStartObject();
             json.writeStringField("event", event.name().toLowerCase(Locale.ROOT));
             json.writeStringField("id", id);
@@ -74,9 +69,6 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
             json.writeStringField("at", at.toString());
             json.writeNumberField("heldBack", suppressed);
             json.writeEndObject();
-        } catch (IOException inMemory) {
-            throw new UncheckedIOException(inMemory);
-        }
-        return bytes.toByteArray();
+        });
     }
 }
