@@ -11,8 +11,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.trestle.operations.diagnostics.outside.InternalNetworkRanges;
-import org.trestle.operations.diagnostics.outside.ProbeTargetsAndCredentials;
+import org.trestle.feature.reachability.InternalNetworkRanges;
+import org.trestle.feature.reachability.ProbeTargetsAndCredentials;
 
 /** The outside probe rejects bad input with a clear message, before it sends anything. */
 final class ProbeMainTest {

@@ -29,6 +29,7 @@ import org.trestle.feature.apiv1.ApiV1OpenApiWriter;
 import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.hostmeta.HostMetaRoute;
 import org.trestle.feature.turn.ClusterRelayRegistry;
+import org.trestle.feature.turn.checks.RelayCheckRoute;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.ServerTls;

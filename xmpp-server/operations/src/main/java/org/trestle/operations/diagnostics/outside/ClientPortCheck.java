@@ -6,10 +6,12 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.feature.reachability.OutsideCheck;
+import org.trestle.feature.reachability.OutsideCheck.Subject;
+import org.trestle.feature.reachability.ProbeTlsConnection;
+import org.trestle.feature.reachability.ServerCertificateTrustCheck;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.operations.diagnostics.client.ProbeTlsConnection;
 import org.trestle.operations.diagnostics.client.ProbeXmppStream;
-import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.protocol.xml.Element;
 
 /** Connects as an XMPP client does, and stops when the server offers SASL mechanisms. Blocking. */

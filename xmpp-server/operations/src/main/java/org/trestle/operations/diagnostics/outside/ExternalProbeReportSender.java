@@ -18,7 +18,9 @@ import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.trestle.operations.diagnostics.client.ProbeTlsConnection;
+import org.trestle.feature.reachability.OutsideReport;
+import org.trestle.feature.reachability.ProbeTargetsAndCredentials;
+import org.trestle.feature.reachability.ProbeTlsConnection;
 import org.trestle.runtime.pki.Certificates;
 
 /**

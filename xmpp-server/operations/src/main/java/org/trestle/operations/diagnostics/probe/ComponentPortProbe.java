@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.feature.reachability.ProbeTlsConnection;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.operations.diagnostics.client.ProbeTlsConnection;
 import org.trestle.operations.diagnostics.client.ProbeXmppStream;
 import org.trestle.protocol.xml.Element;
 

@@ -8,10 +8,10 @@ import org.trestle.admin.web.body.JsonRoute;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.operations.diagnostics.outside.CallJoinPageHostCheck;
 
 /**
  * Serves a token that identifies this node, with which diagnostics verify that a host name leads to this cluster. The

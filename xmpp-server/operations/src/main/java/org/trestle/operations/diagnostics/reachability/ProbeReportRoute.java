@@ -13,11 +13,14 @@ import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.feature.reachability.OutsideReport;
+import org.trestle.feature.reachability.ReachabilityReportStore;
+import org.trestle.feature.reachability.ReceivedProbeReport;
+import org.trestle.feature.turn.checks.BrowserTurnTestResultParser;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.operations.diagnostics.outside.ExternalProbeReportSender;
-import org.trestle.operations.diagnostics.outside.OutsideReport;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.shell.ConsoleException;
 

@@ -5,10 +5,11 @@ import java.net.InetAddress;
 import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Set;
+import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
+import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.operations.diagnostics.outside.CallJoinPageHostCheck;
 
 /**
  * Detects wrong Host headers in requests for the web page for joining calls. A header is wrong if it is not one of the

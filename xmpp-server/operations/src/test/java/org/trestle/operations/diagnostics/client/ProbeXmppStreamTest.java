@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.feature.reachability.ProbeTlsConnection;
 
 final class ProbeXmppStreamTest {
     private static final String STREAM = "<s:stream xmlns:s='" + ProbeXmppStream.STREAMS + "' id='1' ";

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.calls.checks;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.calls.quality.MediaTransport;
 import org.trestle.feature.calls.quality.ParticipantQuality;
-import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
+import org.trestle.feature.reachability.LatestExternalCheckResults;
+import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -25,7 +26,7 @@ import org.trestle.runtime.console.HealthCheckCategory;
  * Evaluates what the browsers of participants outside the firewall have reported about their calls. The network of one
  * participant may be at fault, so a report from one address weighs less than reports from several.
  */
-final class ParticipantReportCheck {
+public final class ParticipantReportCheck {
     private static final Set<HealthCheckCategory> MEDIA = Set.of(HealthCheckCategory.MEDIA);
     private static final String REMEDY =
             "\"call quality\" shows these calls; to test the firewall, run \"probe ticket\", "
@@ -40,7 +41,7 @@ final class ParticipantReportCheck {
     private final Instant now;
     private final Instant oldest;
 
-    ParticipantReportCheck(
+    public ParticipantReportCheck(
             List<ParticipantQuality> all, Predicate<InetAddress> isOutside, Instant now, Duration lifetime) {
         Instant since = now.minus(lifetime);
         this.now = now;
@@ -57,7 +58,7 @@ final class ParticipantReportCheck {
 
     /** Describes the latest participant who has received media through a port of a relay, or returns null. */
     @Nullable
-    String mediaThrough(String host, int port, boolean udp) {
+    public String mediaThrough(String host, int port, boolean udp) {
         Set<String> names = Set.of(host + ":" + port, "[" + host + "]:" + port);
         List<ParticipantQuality> users = withMedia(media -> names.contains(media.relay())
                 && (udp
@@ -66,7 +67,7 @@ final class ParticipantReportCheck {
         return users.isEmpty() ? null : describe(users);
     }
 
-    List<DiagnosticFinding> findings(LatestExternalCheckResults tests) {
+    public List<DiagnosticFinding> findings(LatestExternalCheckResults tests) {
         List<DiagnosticFinding> found = new ArrayList<>();
         List<ParticipantQuality> served = withMedia(media -> true);
         if (!served.isEmpty()) {

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -18,12 +18,12 @@ import org.trestle.runtime.shell.ConsoleException;
  * Encodes rows of strings as a single string without spaces, which an operator can copy between terminals. The encoding
  * includes a checksum.
  */
-final class CopyPasteTokenCodec {
+public final class CopyPasteTokenCodec {
     private static final int MAX_DECODED_BYTES = 128 << 10;
 
     private CopyPasteTokenCodec() {}
 
-    static String encode(String prefix, List<List<String>> rows) {
+    public static String encode(String prefix, List<List<String>> rows) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new DeflaterOutputStream(bytes)) {
             out.write(StringRowJsonCodec.encode(rows));

@@ -1,8 +1,7 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import java.time.Duration;
 import org.trestle.base.address.IpNetwork;
-import org.trestle.operations.diagnostics.outside.InternalNetworkRanges;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.turn.checks;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,9 +9,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.trestle.feature.calls.checks.ParticipantReportCheck;
+import org.trestle.feature.reachability.ExternalTrafficObservation;
+import org.trestle.feature.reachability.LatestExternalCheckResults;
+import org.trestle.feature.reachability.NodeReachabilityObservations;
+import org.trestle.feature.reachability.ObservedRelay;
+import org.trestle.feature.reachability.OutsideCheck;
+import org.trestle.feature.reachability.OutsideCheck.Subject;
+import org.trestle.feature.reachability.ReachabilityConfig;
+import org.trestle.feature.reachability.ReachabilityReportStore;
+import org.trestle.feature.reachability.ReceivedProbeReport;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
-import org.trestle.operations.diagnostics.outside.OutsideCheck;
-import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -23,7 +31,7 @@ import org.trestle.runtime.relay.AdvertisedRelayStatus;
  * Evaluates observed traffic, probe reports and the reports of calls to decide whether clients and peers outside the firewall can reach the
  * TURN relays.
  */
-final class TurnReachabilityCheck {
+public final class TurnReachabilityCheck {
     private static final String RUN_PROBE =
             "run \"probe ticket\", and then the command that it prints on a machine outside the firewall";
 
@@ -60,7 +68,7 @@ final class TurnReachabilityCheck {
      * @param edges the edges' relays that accept allocations
      * @param hasOtherRelays whether clients are also offered TURN servers that are not nodes of this cluster
      */
-    static List<DiagnosticFinding> findings(
+    public static List<DiagnosticFinding> findings(
             List<NodeReachabilityObservations> nodes,
             List<KnownRelay> relays,
             List<ObservedRelay> edges,

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import java.time.Duration;
 import java.util.List;
@@ -61,7 +61,7 @@ public record ExternalTrafficObservation(Kind kind, int port, String source, Str
     }
 
     /** Returns a phrase for messages, such as "from 192.0.2.1, 45 s ago". */
-    String origin() {
+    public String origin() {
         return "from " + source + ", " + DurationText.format(age) + " ago";
     }
 }

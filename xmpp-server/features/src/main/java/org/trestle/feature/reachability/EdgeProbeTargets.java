@@ -1,7 +1,6 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import java.util.List;
-import org.trestle.operations.diagnostics.outside.ProbeTargetsAndCredentials;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

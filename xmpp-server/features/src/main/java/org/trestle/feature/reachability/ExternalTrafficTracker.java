@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -71,7 +71,7 @@ public final class ExternalTrafficTracker implements RelayEventListener {
         clusterAddresses = addresses;
     }
 
-    boolean isOutside(InetAddress address) {
+    public boolean isOutside(InetAddress address) {
         return !config.inside().contains(address) && !clusterAddresses.get().contains(address);
     }
 
@@ -112,7 +112,7 @@ public final class ExternalTrafficTracker implements RelayEventListener {
         };
     }
 
-    void unpublishedHost(InetAddress client, String host) {
+    public void unpublishedHost(InetAddress client, String host) {
         record(
                 ExternalTrafficObservation.Kind.JOIN_HOST,
                 0,
@@ -124,7 +124,7 @@ public final class ExternalTrafficTracker implements RelayEventListener {
      * Records that a client sent a correct Host header for the web page for joining calls. If the last wrong Host
      * header ({@link ExternalTrafficObservation.Kind#JOIN_HOST}) came from the same client, that observation is discarded.
      */
-    void publishedHost(InetAddress client) {
+    public void publishedHost(InetAddress client) {
         latest.computeIfPresent(
                 new Key(ExternalTrafficObservation.Kind.JOIN_HOST, 0),
                 (key, entry) -> entry.source().equals(client) ? null : entry);

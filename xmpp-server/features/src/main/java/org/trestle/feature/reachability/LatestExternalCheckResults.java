@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -6,24 +6,23 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.trestle.operations.diagnostics.outside.OutsideCheck;
-import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
+import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.runtime.console.CheckOutcome;
 
 /**
  * The results of the latest reachability tests in the cluster. They come from two reports: the newest one from the
  * probe outside the firewall, and the newest one from the browser's TURN relay test.
  */
-record LatestExternalCheckResults(List<Reported> all) {
+public record LatestExternalCheckResults(List<Reported> all) {
 
     /** A check and the report that contains it. */
-    record Reported(OutsideCheck check, ReceivedProbeReport report) {
-        String description() {
+    public record Reported(OutsideCheck check, ReceivedProbeReport report) {
+        public String description() {
             return check.description() + " (" + report.origin() + ")";
         }
     }
 
-    static LatestExternalCheckResults of(List<NodeReachabilityObservations> nodes) {
+    public static LatestExternalCheckResults of(List<NodeReachabilityObservations> nodes) {
         List<ReceivedProbeReport> newestFirst = nodes.stream()
                 .flatMap(node -> node.reports().stream())
                 .sorted(Comparator.comparing(ReceivedProbeReport::age))
@@ -38,12 +37,12 @@ record LatestExternalCheckResults(List<Reported> all) {
         return new LatestExternalCheckResults(all);
     }
 
-    List<Reported> about(Subject subject) {
+    public List<Reported> about(Subject subject) {
         return all.stream().filter(each -> each.check().subject() == subject).toList();
     }
 
     /** Returns the newest conclusive check of a port, or else the newest inconclusive one. */
-    Optional<Reported> newest(Subject subject, String host, int port) {
+    public Optional<Reported> newest(Subject subject, String host, int port) {
         return about(subject).stream()
                 .filter(each -> each.check().host().equals(host) && each.check().port() == port)
                 .min(Comparator.comparing((Reported each) -> each.check().outcome() == CheckOutcome.NOT_VERIFIED)

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.client;
+package org.trestle.feature.reachability;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.ByteArrayOutputStream;
@@ -84,18 +84,18 @@ public final class ProbeTlsConnection implements Closeable {
         return ((SSLSocket) socket).getSession().getProtocol();
     }
 
-    void send(String text) throws IOException {
+    public void send(String text) throws IOException {
         socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
         socket.getOutputStream().flush();
     }
 
     /** Returns the time by which a response that is awaited from now on must be complete. */
-    long deadline() {
+    public long deadline() {
         return System.nanoTime() + timeoutMillis * 1_000_000L;
     }
 
     /** Returns the next bytes, or none if the server has closed the connection. */
-    byte[] read(long deadline) throws IOException {
+    public byte[] read(long deadline) throws IOException {
         if (System.nanoTime() - deadline > 0) {
             throw new SocketTimeoutException();
         }

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +22,7 @@ public record ObservedRelay(
         List<ExternalTrafficObservation> traffic) {
 
     /** Returns the most recent observation of this kind of traffic on this port. */
-    Optional<ExternalTrafficObservation> latest(ExternalTrafficObservation.Kind kind, int onPort) {
+    public Optional<ExternalTrafficObservation> latest(ExternalTrafficObservation.Kind kind, int onPort) {
         return traffic.stream()
                 .filter(sighting -> sighting.kind() == kind && sighting.port() == onPort)
                 .min(Comparator.comparing(ExternalTrafficObservation::age));

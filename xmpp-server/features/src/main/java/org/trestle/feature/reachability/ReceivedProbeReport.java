@@ -1,7 +1,6 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import java.time.Duration;
-import org.trestle.operations.diagnostics.outside.OutsideReport;
 import org.trestle.runtime.console.DurationText;
 
 /**
@@ -9,10 +8,10 @@ import org.trestle.runtime.console.DurationText;
  *
  * @param age the time since the run ended
  */
-record ReceivedProbeReport(Reporter reporter, OutsideReport report, Duration age) {
+public record ReceivedProbeReport(Reporter reporter, OutsideReport report, Duration age) {
 
     /** The tests that produce reachability reports. A node keeps only the latest report from each. */
-    enum Reporter {
+    public enum Reporter {
         PROBE("the outside probe"),
         BROWSER("the relay check");
 
@@ -24,7 +23,7 @@ record ReceivedProbeReport(Reporter reporter, OutsideReport report, Duration age
     }
 
     /** Describes the report's source for a message: the kind of reporter, its address, and the report's age. */
-    String origin() {
+    public String origin() {
         return reporter.description + (report.from().isEmpty() ? "" : " at " + report.from()) + ", "
                 + DurationText.format(age) + " ago";
     }

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.turn.checks;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -7,16 +7,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.trestle.feature.reachability.OutsideCheck;
+import org.trestle.feature.reachability.OutsideReport;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
-import org.trestle.operations.diagnostics.outside.OutsideCheck;
-import org.trestle.operations.diagnostics.outside.OutsideReport;
-import org.trestle.operations.diagnostics.outside.RelayPathChecks;
 
 /**
  * Converts the results of the TURN relay test that runs in a browser into a report. The browser sends only whether each
  * port of a known relay answered; all message text is generated on the node.
  */
-final class BrowserTurnTestResultParser {
+public final class BrowserTurnTestResultParser {
     private static final Pattern LISTENER = Pattern.compile("(\\S+) (udp|tcp|tls) (\\d{1,5}) (answered|silent)");
     private static final Pattern RANGE = Pattern.compile("(\\S+) (\\d{1,5}) (open|blocked)");
 
@@ -27,7 +26,7 @@ final class BrowserTurnTestResultParser {
      *     the forms {@code 192.0.2.1 udp 3478 answered} and {@code 192.0.2.1 24017 blocked}
      * @throws IllegalArgumentException with a message for the client, if a field is invalid
      */
-    static OutsideReport parse(Map<String, List<String>> fields, List<KnownRelay> relays, Instant now) {
+    public static OutsideReport parse(Map<String, List<String>> fields, List<KnownRelay> relays, Instant now) {
         List<Matcher> listeners = matches(fields, "listeners", LISTENER);
         List<Matcher> relayPorts = matches(fields, "relayPorts", RANGE);
         List<OutsideCheck> checks = new ArrayList<>();
@@ -72,7 +71,7 @@ final class BrowserTurnTestResultParser {
     }
 
     /** Returns the first value of a field, or an empty string. */
-    static String field(Map<String, List<String>> fields, String name) {
+    public static String field(Map<String, List<String>> fields, String name) {
         return fields.getOrDefault(name, List.of()).stream().findFirst().orElse("");
     }
 

@@ -1,12 +1,10 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import org.trestle.operations.diagnostics.outside.OutsideReport;
-import org.trestle.operations.diagnostics.outside.ProbeTargetsAndCredentials;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -15,7 +13,7 @@ import org.trestle.runtime.shell.ConsoleException;
  *
  * @param relayHost the advertised address of the node's TURN relay; empty if it runs none
  */
-record NodeReachabilityObservations(
+public record NodeReachabilityObservations(
         String name,
         ProbeTargetsAndCredentials.NodeEndpoints endpoints,
         String relayHost,
@@ -24,7 +22,7 @@ record NodeReachabilityObservations(
     private static final String REPORT = "report";
 
     /** Returns the most recent observation of this kind of traffic on this port. */
-    Optional<ExternalTrafficObservation> latest(ExternalTrafficObservation.Kind kind, int port) {
+    public Optional<ExternalTrafficObservation> latest(ExternalTrafficObservation.Kind kind, int port) {
         return traffic.stream()
                 .filter(sighting -> sighting.kind() == kind && sighting.port() == port)
                 .min(Comparator.comparing(ExternalTrafficObservation::age));

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability;
 
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -8,8 +8,8 @@ import java.util.List;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.ChainTrustManager;
+import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
 
 /** Judges a server's certificate as a browser or an XMPP client does. Thread-safe. */
 public final class ServerCertificateTrustCheck {

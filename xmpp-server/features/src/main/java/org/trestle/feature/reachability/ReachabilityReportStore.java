@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -21,8 +21,6 @@ import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
-import org.trestle.operations.diagnostics.outside.OutsideReport;
-import org.trestle.operations.diagnostics.outside.ProbeTargetsAndCredentials;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.DurationText;
@@ -35,11 +33,11 @@ import org.trestle.runtime.shell.ConsoleException;
  * also collects the reports and observed traffic of all nodes. Thread-safe.
  */
 public final class ReachabilityReportStore {
-    static final Duration TICKET_LIFETIME = Duration.ofHours(1);
+    public static final Duration TICKET_LIFETIME = Duration.ofHours(1);
 
     private static final String EVIDENCE = "reachability.evidence";
     private static final String TOKEN = "reachability.token";
-    static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
+    public static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
     private static final int MAX_TOKENS = 32;
 
     private final Dependencies parts;
@@ -55,7 +53,7 @@ public final class ReachabilityReportStore {
     private record StoredReport(OutsideReport report, long finishedNanos) {}
 
     /** The reachability evidence of all nodes that answered. {@code silent} names the nodes that did not answer. */
-    record ClusterEvidence(List<NodeReachabilityObservations> nodes, List<String> silent) {}
+    public record ClusterEvidence(List<NodeReachabilityObservations> nodes, List<String> silent) {}
 
     /**
      * The dependencies of the reachability checks.
@@ -90,12 +88,12 @@ public final class ReachabilityReportStore {
         });
     }
 
-    Dependencies parts() {
+    public Dependencies parts() {
         return parts;
     }
 
     /** Returns the token by which a probe verifies that a DNS name reaches this node. The token reveals nothing about the node. */
-    static String identity(NodeId node) {
+    public static String identity(NodeId node) {
         return Digests.sha256Hex("trestle identity " + node.value()).substring(0, 24);
     }
 
@@ -133,7 +131,7 @@ public final class ReachabilityReportStore {
      * Collects the observed traffic and the probe reports from all nodes. Blocks until every node has answered or timed
      * out.
      */
-    ClusterEvidence collect() throws ConsoleException {
+    public ClusterEvidence collect() throws ConsoleException {
         ClusterQuery.Replies replies = Await.done(query.query(EVIDENCE), QUERY_TIMEOUT);
         List<NodeReachabilityObservations> nodes = new ArrayList<>();
         for (Map.Entry<String, List<List<String>>> reply : replies.rows().entrySet()) {
@@ -148,7 +146,8 @@ public final class ReachabilityReportStore {
      * @param age the time since the test ended
      * @throws ConsoleException if the test was not run from outside the firewall, or is too old
      */
-    void accept(ReceivedProbeReport.Reporter reporter, OutsideReport report, Duration age) throws ConsoleException {
+    public void accept(ReceivedProbeReport.Reporter reporter, OutsideReport report, Duration age)
+            throws ConsoleException {
         InetAddress from = NetUtil.createInetAddressFromIpAddressString(report.from());
         if (from != null && !parts.traffic().isOutside(from)) {
             throw new ConsoleException("the check ran at " + report.from() + ", which is inside the site "
@@ -165,7 +164,7 @@ public final class ReachabilityReportStore {
      * Tells all reachable nodes to accept probe reports that carry this token. Blocks until every node has answered or
      * timed out.
      */
-    void announceToken(String token) throws ConsoleException {
+    public void announceToken(String token) throws ConsoleException {
         Await.done(query.query(TOKEN, Digests.sha256Hex(token)), QUERY_TIMEOUT);
     }
 
@@ -175,7 +174,7 @@ public final class ReachabilityReportStore {
         }
     }
 
-    boolean isValidToken(String token) {
+    public boolean isValidToken(String token) {
         String hash = Digests.sha256Hex(token);
         synchronized (tokens) {
             Long issued = tokens.get(hash);

@@ -1,10 +1,12 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.turn.checks;
 
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.operations.diagnostics.outside.OutsideCheck.Subject;
+import org.trestle.feature.reachability.OutsideCheck;
+import org.trestle.feature.reachability.OutsideCheck.Subject;
+import org.trestle.feature.reachability.ProbeTargetsAndCredentials;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.turn.probe.ProbeLogin;
@@ -117,7 +119,8 @@ public final class RelayPathChecks {
      *
      * @param working a listening port of the relay that is known to answer; null if there is none
      */
-    static OutsideCheck sampleRange(ProbeTargetsAndCredentials.RelayEndpoints relay, @Nullable ProbeTarget working) {
+    public static OutsideCheck sampleRange(
+            ProbeTargetsAndCredentials.RelayEndpoints relay, @Nullable ProbeTarget working) {
         ProbeLogin login = relay.login();
         String untested = "the relay ports of " + relay.host() + " were not tested: ";
         if (working == null || login == null) {

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability;
 
 import java.util.List;
 import java.util.Optional;
@@ -32,15 +32,15 @@ public record OutsideCheck(Subject subject, String host, int port, CheckResult r
         RELAY_RANGE
     }
 
-    static OutsideCheck verified(Subject subject, String host, int port, String evidence) {
+    public static OutsideCheck verified(Subject subject, String host, int port, String evidence) {
         return new OutsideCheck(subject, host, port, CheckResult.verified(evidence));
     }
 
-    static OutsideCheck failed(Subject subject, String host, int port, String description, String remedy) {
+    public static OutsideCheck failed(Subject subject, String host, int port, String description, String remedy) {
         return new OutsideCheck(subject, host, port, CheckResult.failed(description, remedy));
     }
 
-    static OutsideCheck notVerified(Subject subject, String host, int port, String reason, String remedy) {
+    public static OutsideCheck notVerified(Subject subject, String host, int port, String reason, String remedy) {
         return new OutsideCheck(subject, host, port, CheckResult.notVerified(reason, remedy));
     }
 

@@ -1,4 +1,4 @@
-package org.trestle.operations.web;
+package org.trestle.feature.turn.checks;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -14,11 +14,11 @@ import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.feature.reachability.ExternalTrafficTracker;
 import org.trestle.feature.turn.ClusterRelayRegistry;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.operations.diagnostics.reachability.ExternalTrafficTracker;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;

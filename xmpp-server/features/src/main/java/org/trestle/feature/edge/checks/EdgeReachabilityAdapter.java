@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.edge.checks;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,13 +8,16 @@ import java.util.stream.Stream;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
+import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
 import org.trestle.feature.edge.admin.EdgeService;
 import org.trestle.feature.edge.admin.EdgeStatusSnapshot;
 import org.trestle.feature.edge.link.LinkState;
 import org.trestle.feature.edge.serve.EdgeTurnServerAdvertiser;
-import org.trestle.operations.diagnostics.outside.CallJoinPageHostCheck;
-import org.trestle.operations.diagnostics.outside.ProbeTargetsAndCredentials;
-import org.trestle.operations.diagnostics.reachability.ExternalTrafficObservation.Kind;
+import org.trestle.feature.reachability.EdgeProbeTargets;
+import org.trestle.feature.reachability.ExternalTrafficObservation;
+import org.trestle.feature.reachability.ExternalTrafficObservation.Kind;
+import org.trestle.feature.reachability.ObservedRelay;
+import org.trestle.feature.reachability.ProbeTargetsAndCredentials;
 import org.trestle.runtime.pki.Certificates;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.IssuedCredentials;
