@@ -1,5 +1,5 @@
 /**
- * The TURN relay (RFC 8656) that every node includes. It imports no other Trestle module, so it can also run on its
+ * The TURN relay (RFC 8656) that every node includes. It imports no Trestle module other than {@code base}, so it can also run on its
  * own.
  */
 @NullMarked

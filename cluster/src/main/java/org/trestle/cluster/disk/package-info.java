@@ -1,4 +1,4 @@
-/** File operations that survive a power loss. This package imports no other Trestle package. */
+/** Detects a disk that makes no progress. */
 @NullMarked
 package org.trestle.cluster.disk;
 

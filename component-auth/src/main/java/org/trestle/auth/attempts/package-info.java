@@ -1,6 +1,6 @@
 /**
  * Limits password guessing by counting failed logins per address and per account, separately on each node. Also defines
- * all reasons for refusing a login. Imports no other Trestle package.
+ * all reasons for refusing a login.
  */
 @NullMarked
 package org.trestle.auth.attempts;

@@ -1,5 +1,5 @@
 /**
- * The clock and timers, abstracted so that whole clusters can run on simulated time. Imports no other Trestle package.
+ * The clock and timers, abstracted so that whole clusters can run on simulated time.
  */
 @NullMarked
 package org.trestle.base.time;

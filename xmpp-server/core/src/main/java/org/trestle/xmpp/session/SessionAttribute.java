@@ -4,7 +4,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A typed slot for a feature's state in a client session; see {@link ClientSession#get} and {@link ClientSession#set}. The
+ * A typed slot for a feature's state in a client session; see {@link UserSession#get} and {@link UserSession#set}. The
  * value is replicated to the standby and moves with the session. A node that does not know an attribute passes it on unchanged,
  * so a new attribute needs no feature level.
  *
