@@ -190,7 +190,7 @@ public final class Capabilities {
                                     core.access.clusterKey,
                                     core.services.journal))),
             // Meetings.
-            capability(JitsiCapability.DECLARATION, (node, core) -> JitsiCapability.install(node, core.services.turn)),
+            capability(JitsiCapability.DECLARATION, (node, core) -> JitsiCapability.install(node)),
             capability(CallsCapability.DECLARATION, (node, core) -> CallsCapability.install(node, core.forCalls())),
             // The leader can post the events of calls even while it has XMPP disabled.
             capability(

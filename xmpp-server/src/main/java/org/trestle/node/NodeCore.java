@@ -21,6 +21,7 @@ import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.imports.MigrationDependencies;
 import org.trestle.feature.pubsub.StoreBackedPubSubAdministration;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
+import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.migration.MigrationCommands;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
@@ -121,6 +122,7 @@ final class NodeCore {
                 runtime.metrics,
                 runtime.random,
                 hooks);
+        hooks.parts().provide(TurnAdminOperations.class, services.turn);
         hooks.setUserNames(new UserNameArguments(runtime.settings::domain, access.accounts::exists));
         remote = new AdminInterfaceWiring(options, runtime, access, services, monitoring, context);
 

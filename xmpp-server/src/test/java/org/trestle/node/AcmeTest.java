@@ -37,8 +37,6 @@ import org.trestle.admin.settings.HostedDomain;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.jitsi.JitsiInstallation;
-import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
@@ -63,6 +61,7 @@ import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.server.Conference;
 
 /** Tests ACME with two nodes of one cluster and a CA that alternates its validation requests between them. */
 @Timeout(120)
@@ -397,7 +396,7 @@ final class AcmeTest {
     @Test
     void internalDomainsOfJitsiAreNotOrdered() throws Exception {
         for (String domain : List.of("meet.example.com", "meet.jitsi")) {
-            Change.Builder change = JitsiInstallations.put(Change.of(), JitsiInstallation.of(domain, false));
+            Change.Builder change = Conference.addInstallation(Change.of(), domain);
             node.settings().serve(change, List.of(domain, "auth." + domain, "guest." + domain));
             node.cluster().tables().commit(change.build()).toCompletableFuture().get(10, TimeUnit.SECONDS);
         }

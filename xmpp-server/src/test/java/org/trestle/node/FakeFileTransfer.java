@@ -8,8 +8,6 @@ import java.time.Instant;
 import java.util.List;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.bytestreams.SocksCommands;
-import org.trestle.feature.bytestreams.SocksProxy;
 import org.trestle.feature.upload.UploadCommands;
 import org.trestle.feature.upload.UploadDiagnostics;
 import org.trestle.feature.upload.UploadService;
@@ -34,14 +32,6 @@ final class FakeFileTransfer {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
-    }
-
-    static SocksCommands socks(Cluster cluster) {
-        return new SocksCommands(new SocksProxy(
-                upgraded(cluster),
-                outside -> new SocksProxy.StreamHost("xmpp1.example.com", 8443),
-                new FrozenTimers(),
-                new SimpleMeterRegistry()));
     }
 
     /** Returns a view of the cluster at the feature level that file transfer needs. */

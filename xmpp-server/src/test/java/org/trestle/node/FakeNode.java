@@ -66,8 +66,6 @@ import org.trestle.feature.groups.GroupCommands;
 import org.trestle.feature.groups.GroupSyncTask;
 import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.imports.MigrationDependencies;
-import org.trestle.feature.jitsi.JitsiInstallation;
-import org.trestle.feature.jitsi.admin.JitsiCommands;
 import org.trestle.feature.ldap.LdapCommands;
 import org.trestle.feature.ldap.LdapService;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
@@ -348,17 +346,17 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
     /** Registers the focus, one videobridge that accepts meetings, and one that reports no statistics. */
     void conference(String domain) {
-        JitsiInstallation setup = JitsiInstallation.of(domain, false);
-        Jid focus = setup.focus().withResource("focus");
+        BareJid brewery = BareJid.of("jvbbrewery@internal.auth." + domain);
+        Jid focus = Jid.of("focus@auth." + domain + "/focus");
         Jid bridge = Jid.of("jvb@auth." + domain + "/one");
         String stats = "<stats xmlns='http://jitsi.org/protocol/colibri'><stat name='drain' value='false'/>"
                 + "<stat name='stress_level' value='0.25'/></stats>";
         for (Jid each : List.of(focus, bridge)) {
             directory.bind(each.bare().toString(), String.valueOf(each.resource()), "of " + each, new byte[0]);
         }
-        RoomRows.addOccupant(tables, setup.brewery(), "focus", focus, "");
-        RoomRows.addOccupant(tables, setup.brewery(), "jvb-1", bridge, stats);
-        RoomRows.addOccupant(tables, setup.brewery(), "jvb-2", Jid.of("jvb@auth." + domain + "/two"), "");
+        RoomRows.addOccupant(tables, brewery, "focus", focus, "");
+        RoomRows.addOccupant(tables, brewery, "jvb-1", bridge, stats);
+        RoomRows.addOccupant(tables, brewery, "jvb-2", Jid.of("jvb@auth." + domain + "/two"), "");
     }
 
     void spamReports() {
@@ -428,6 +426,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 random,
                 hooks);
         hooks.setUserNames(new UserNameArguments(settings()::domain, accounts::exists));
+        hooks.parts().provide(TurnAdminOperations.class, turn);
         Deque<Subsystem> fakes = new ArrayDeque<>(fakes());
         for (Capabilities.Entry entry : Capabilities.LIST) {
             List<String> declared = entry.declaration().commands().stream()
@@ -501,7 +500,6 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 RoomModerationCommands.definitions(),
                 new RoomModerationCommands(cluster(), accounts, () -> new FakeRoomActions(tables)));
         fakes.add(new LdapCommands(cluster(), ldap(), settings()::domainNames));
-        fakes.add(new JitsiCommands(cluster(), accounts, callBridges, settings(), turn, random));
         fakes.add(new MeetingSpaceCommands(spaces));
         fakes.add(new JoinPageCommands(spaces));
         fakes.add(new LiveCallCommands(spaces));
@@ -557,7 +555,6 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(sites.commands(cluster()));
         fakes.add(FakeEdges.subsystem(cluster(), identities));
         fakes.add(FakeFileTransfer.uploads(cluster(), data));
-        fakes.add(FakeFileTransfer.socks(cluster()));
         fakes.add(syslog);
         fakes.add(new FakeHostChecks(() -> hostFindings));
         fakes.add(outside.subsystem());

@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.budget.PrincipalClass;
-import org.trestle.feature.jitsi.Conference;
 import org.trestle.node.Capabilities;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.connector.ConnectorProtocol;

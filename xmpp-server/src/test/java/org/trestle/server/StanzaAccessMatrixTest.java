@@ -38,8 +38,6 @@ import org.trestle.base.budget.PrincipalClass;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.cluster.api.Change;
-import org.trestle.feature.jitsi.JitsiInstallation;
-import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.node.Capabilities;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
@@ -87,8 +85,7 @@ final class StanzaAccessMatrixTest {
         await(site.cluster
                 .node(0)
                 .tables
-                .commit(JitsiInstallations.put(Change.of(), JitsiInstallation.of(DOMAIN, false))
-                        .build()));
+                .commit(Conference.addInstallation(Change.of(), DOMAIN).build()));
         // ReachMatrixTest covers the default, in which routing refuses most of these requests before any handler does.
         site.cluster.openToTemporaryUsers(DOMAIN);
         accounts = site.cluster.node(0).accounts;

@@ -27,7 +27,7 @@ import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentSettings;
 
 /** Two complete servers with real sockets and streams. Only the cluster below them is simulated in memory. */
-abstract class RealServers {
+public abstract class RealServers {
     final List<XmppServer> servers = new ArrayList<>();
     EventLoopGroup loops;
     public TestCluster cluster;

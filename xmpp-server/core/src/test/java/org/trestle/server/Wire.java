@@ -22,7 +22,7 @@ public final class Wire implements AutoCloseable {
     private final InputStream in;
     private final StringBuilder unread = new StringBuilder();
 
-    Wire(InetSocketAddress address) throws IOException {
+    public Wire(InetSocketAddress address) throws IOException {
         this(new Socket(address.getAddress(), address.getPort()));
     }
 

@@ -5,15 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
-import org.trestle.feature.jitsi.Conference;
-import org.trestle.feature.jitsi.token.TokenSettings;
-import org.trestle.feature.register.RegisterFeature;
 
 /** Nobody obtains the rights of a name through a stale login, leftover rows or in-band registration. */
 final class AccountNamesTest extends RealServers {
@@ -53,26 +49,5 @@ final class AccountNamesTest extends RealServers {
 
         assertNotNull(node.tables.get("users", KIM));
         assertNull(node.tables.get("of-account.offline", KIM + "/1"));
-    }
-
-    @Test
-    void registrationIsClosedWhereAnAccountWouldBypassTokens() throws Exception {
-        Conference.setUp(cluster);
-        TestCluster.Node node = cluster.node(0);
-        TokenSettings terms = new TokenSettings("desk", TokenSettings.KeyType.SECRET, "s", false, false);
-        await(node.tables.commit(TokenSettings.put(RegisterFeature.ENABLED.put(Change.of(), true), "meet.test", terms)
-                .build()));
-
-        for (String domain : List.of("auth.meet.test", "meet.test", "trestle.test")) {
-            try (Wire wire = new Wire(clients(0))) {
-                wire.send("<stream:stream to='" + domain + "' version='1.0' xmlns='jabber:client'"
-                                + " xmlns:stream='http://etherx.jabber.org/streams'>")
-                        .until("</stream:features>");
-                wire.send("<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>eve</username>"
-                                + "<password>a long secret</password></query></iq>")
-                        .until("<iq |<stream:error");
-            }
-            assertEquals(domain.equals("trestle.test"), node.accounts.exists("eve@" + domain), domain);
-        }
     }
 }

@@ -15,7 +15,6 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.feature.jitsi.Conference;
 import org.trestle.feature.muc.maintenance.OperatorRoomAdministration;
 import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.protocol.jid.BareJid;

@@ -20,8 +20,6 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.StateBudgets;
-import org.trestle.feature.jitsi.Conference;
-import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -153,9 +151,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         Conference.sendToService(
                 who,
                 "polls",
-                Element.of("json-message", JitsiProtocolConstants.NAMESPACE)
-                        .text(poll)
-                        .build());
+                Element.of("json-message", Conference.JITMEET).text(poll).build());
         return RoomFixture.last(RoomFixture.upTo(
                 who, each -> each.isError() || each.content().xml().contains("p" + number)));
     }

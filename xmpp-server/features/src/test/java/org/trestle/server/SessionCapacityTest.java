@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.base.budget.ResourceBudget;
-import org.trestle.feature.jitsi.Conference;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;

@@ -2,10 +2,10 @@ package org.trestle.feature.jitsi;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.feature.jitsi.Conference.enter;
-import static org.trestle.feature.jitsi.Conference.nick;
-import static org.trestle.feature.jitsi.Conference.present;
-import static org.trestle.feature.jitsi.Conference.until;
+import static org.trestle.server.Conference.enter;
+import static org.trestle.server.Conference.nick;
+import static org.trestle.server.Conference.present;
+import static org.trestle.server.Conference.until;
 
 import java.util.List;
 import java.util.Map;
@@ -22,6 +22,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.Conference;
 import org.trestle.server.Peer;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.server.Conference;
 import org.trestle.server.WebServers;
 import org.trestle.server.WebWire;
 import org.trestle.server.Wire;

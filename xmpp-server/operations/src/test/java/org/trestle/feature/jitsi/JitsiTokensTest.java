@@ -14,6 +14,7 @@ import org.trestle.feature.jitsi.token.TokenMechanisms;
 import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.jitsi.token.TokenSettings.KeyType;
 import org.trestle.feature.jitsi.token.Tokens;
+import org.trestle.server.Conference;
 import org.trestle.server.WebServers;
 import org.trestle.server.WebWire;
 import org.trestle.server.Wire;

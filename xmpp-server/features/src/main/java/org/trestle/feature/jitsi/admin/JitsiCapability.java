@@ -4,6 +4,7 @@ import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
+import java.util.Objects;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.base.time.Timers;
@@ -77,7 +78,8 @@ public final class JitsiCapability {
                 breakout);
     }
 
-    public static void install(NodeContext node, TurnAdminOperations turn) {
+    public static void install(NodeContext node) {
+        TurnAdminOperations turn = Objects.requireNonNull(node.hooks().parts().find(TurnAdminOperations.class));
         Cluster cluster = node.cluster();
         Timers timers = node.timers();
         node.hooks()

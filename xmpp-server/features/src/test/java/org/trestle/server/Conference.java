@@ -1,4 +1,4 @@
-package org.trestle.feature.jitsi;
+package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -19,13 +20,12 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
-import org.trestle.server.Peer;
-import org.trestle.server.TestCluster;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
 
 /** A cluster with Jitsi Meet at {@code meet.test}. The focus is on the first node, and participants can be on any. */
 public final class Conference implements AutoCloseable {
+    public static final String JITMEET = "http://jitsi.org/jitmeet";
     public static final String DOMAIN = "meet.test";
     public static final String MUC = "http://jabber.org/protocol/muc";
 
@@ -42,13 +42,21 @@ public final class Conference implements AutoCloseable {
         focus = serviceAccount(0, "focus");
     }
 
+    /** Adds the row of an installation in its released format. The tests of other features thus compile without Jitsi's package. */
+    public static Change.Builder addInstallation(Change.Builder change, String domain) {
+        return change.put("jitsi", domain, new VersionedEncoding(1).write(out -> {
+                    out.writeUTF("conference." + domain);
+                    out.writeUTF("internal.auth." + domain);
+                }));
+    }
+
     /** Configures the cluster as {@code xmpp jitsi enable} does. */
     public static void setUp(TestCluster cluster) throws Exception {
         Change.Builder change = Change.of();
         for (String domain : List.of(DOMAIN, "auth." + DOMAIN)) {
             change.put(LocalDomains.TABLE, domain, domain.getBytes(StandardCharsets.UTF_8));
         }
-        JitsiInstallations.put(change, JitsiInstallation.of(DOMAIN, false));
+        addInstallation(change, DOMAIN);
         TestCluster.Node first = cluster.node(0);
         first.tables.commit(change.build()).toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         first.tables.awaitAppliedEverywhere().toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -135,7 +143,7 @@ public final class Conference implements AutoCloseable {
     }
 
     public static Map<String, @Nullable Object> json(Stanza stanza) {
-        Element message = stanza.child("json-message", JitsiProtocolConstants.NAMESPACE);
+        Element message = stanza.child("json-message", JITMEET);
         assertNotNull(message, stanza::toString);
         Map<String, @Nullable Object> object = Json.read(message.text());
         assertNotNull(object, message::toString);
