@@ -62,7 +62,7 @@ final class AcmeFailure extends Exception {
             return new AcmeFailure(
                     directory + " cannot be reached: " + reason,
                     "check trestle.acme.directory; this node must be able to reach it over HTTPS, and "
-                            + "the Java runtime must trust its certificate",
+                            + "a private CA must be in trestle.outbound.bundle",
                     null,
                     failed);
         }
