@@ -92,6 +92,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <!-- The test that -Dit.test selects may be in another module. -->
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <forkCount>${test.forks}</forkCount>
           <groups>${test.tags}</groups>
           <excludedGroups>${it.excludedGroups}</excludedGroups>

@@ -33,7 +33,7 @@ final class XmppFeatureCatalogTest {
                 table,
                 Files.exists(DOCUMENT) ? Files.readString(DOCUMENT) : "",
                 "docs/reference/xeps.md is out of date; regenerate it with: "
-                        + "mvn -pl xmpp-server -am test -Dtest=FeaturesTest -Dsurefire.failIfNoSpecifiedTests=false "
+                        + "mvn -pl xmpp-server -am test -Dtest=XmppFeatureCatalogTest -Dsurefire.failIfNoSpecifiedTests=false "
                         + "-Dtrestle.golden=write");
     }
 
