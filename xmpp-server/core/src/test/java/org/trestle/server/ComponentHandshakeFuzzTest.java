@@ -53,7 +53,7 @@ final class ComponentHandshakeFuzzTest {
                 "1.2.3");
         server = XmppServer.open(
                         settings,
-                        TestFeatures.DEFAULT.create(),
+                        TestFeatures.ofModule().create(),
                         node,
                         node.store,
                         new NoMechanisms(),

@@ -107,7 +107,7 @@ public abstract class RealServers {
                 "1.2.3");
         return XmppServer.open(
                         settings,
-                        TestFeatures.DEFAULT.create(),
+                        TestFeatures.ofModule().create(),
                         node,
                         node.store,
                         mechanisms(),

@@ -131,7 +131,7 @@ final class StreamErrorsTest {
                 "1.2.3");
         return XmppServer.open(
                         settings,
-                        TestFeatures.DEFAULT.create(),
+                        TestFeatures.ofModule().create(),
                         node,
                         node.store,
                         new AcceptAllMechanisms(),

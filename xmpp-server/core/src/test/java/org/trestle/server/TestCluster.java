@@ -98,7 +98,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public TestCluster(int size, SessionLimits limits) throws Exception {
-        this(size, limits, TestFeatures.DEFAULT);
+        this(size, limits, TestFeatures.ofModule());
     }
 
     public TestCluster(int size, SessionLimits limits, TestFeatures features) throws Exception {

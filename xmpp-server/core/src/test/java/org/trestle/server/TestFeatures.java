@@ -8,10 +8,12 @@ import org.trestle.xmpp.ping.PingFeature;
 
 /** The features of the servers in a test. */
 public interface TestFeatures {
-    /** The features of the module that runs the test. The fixtures of the module {@code features} register all of them. */
-    TestFeatures DEFAULT = ServiceLoader.load(TestFeatures.class)
-            .findFirst()
-            .orElse(() -> List.of(new PingFeature(), new PresenceWithoutRosters()));
+    /** Returns the features of the module that runs the test. The fixtures of the module {@code features} register all of them. */
+    static TestFeatures ofModule() {
+        return ServiceLoader.load(TestFeatures.class)
+                .findFirst()
+                .orElse(() -> List.of(new PingFeature(), new PresenceWithoutRosters()));
+    }
 
     /** Returns new instances for one server. */
     List<Feature> create();
