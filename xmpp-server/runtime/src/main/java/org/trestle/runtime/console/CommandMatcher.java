@@ -3,6 +3,7 @@ package org.trestle.runtime.console;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,9 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Matches typed words against command names, and lists the words that may follow. */
 public final class CommandMatcher {
+    /** Abbreviations that keep their meaning although another command word begins with them too, because runbooks use them. */
+    private static final Map<String, String> ESTABLISHED = Map.of("cl", "cluster");
+
     private final List<ConsoleCommand<?>> commands;
 
     public CommandMatcher(List<ConsoleCommand<?>> commands) {
@@ -90,6 +94,10 @@ public final class CommandMatcher {
             return List.of();
         }
         String start = word.toLowerCase(Locale.ROOT);
+        String established = ESTABLISHED.get(start);
+        if (established != null && next.contains(established)) {
+            return List.of(established);
+        }
         return next.stream().filter(each -> each.startsWith(start)).toList();
     }
 
