@@ -1,5 +1,4 @@
 package org.trestle.server;
-import static org.trestle.server.TestCluster.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -13,6 +12,7 @@ import static org.trestle.server.RoomFixture.bodies;
 import static org.trestle.server.RoomFixture.last;
 import static org.trestle.server.RoomFixture.page;
 import static org.trestle.server.RoomFixture.reads;
+import static org.trestle.server.TestCluster.await;
 
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.TestCluster.await;
 import static org.trestle.server.FederatedNetwork.certificateFor;
 import static org.trestle.server.FederationTest.chat;
+import static org.trestle.server.TestCluster.await;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;

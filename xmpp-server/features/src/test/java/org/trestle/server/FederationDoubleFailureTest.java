@@ -2,8 +2,8 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.trestle.server.TestCluster.awaitCondition;
 import static org.trestle.server.FederationTest.chat;
+import static org.trestle.server.TestCluster.awaitCondition;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;

@@ -1,5 +1,4 @@
 package org.trestle.server;
-import static org.trestle.server.TestCluster.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.trestle.server.RoomFixture.ask;
@@ -9,6 +8,7 @@ import static org.trestle.server.RoomFixture.assertLacks;
 import static org.trestle.server.RoomFixture.last;
 import static org.trestle.server.RoomFixture.reads;
 import static org.trestle.server.RoomFixture.sends;
+import static org.trestle.server.TestCluster.await;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
