@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The running parts that capabilities provide, by type. Through them a capability reaches its own XMPP features, which are
- * created anew whenever XMPP starts, or implements an interface that another part of the node has declared. Thread-safe.
+ * created each time XMPP starts, or implements an interface that another part of the node has declared. Thread-safe.
  */
 public final class NodeParts {
     private final Map<Class<?>, Object> parts = new ConcurrentHashMap<>();
