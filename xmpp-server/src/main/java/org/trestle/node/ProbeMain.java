@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.operations.diagnostics.outside.OutsideProbeCommand;
+import org.trestle.feature.reachability.probe.OutsideProbeCommand;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.process.Programs;

@@ -10,12 +10,12 @@ import org.trestle.feature.edge.checks.EdgeReachabilityAdapter;
 import org.trestle.feature.reachability.EdgeProbeTargets;
 import org.trestle.feature.reachability.ExternalTrafficTracker;
 import org.trestle.feature.reachability.ReachabilityReportStore;
+import org.trestle.feature.reachability.admin.ProbeReportRoute;
+import org.trestle.feature.reachability.admin.PublicHostnameChecks;
+import org.trestle.feature.reachability.admin.ReachabilityCommands;
+import org.trestle.feature.reachability.admin.UnexpectedHostHeaderDetector;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.operations.diagnostics.reachability.ProbeReportRoute;
-import org.trestle.operations.diagnostics.reachability.PublicHostnameChecks;
-import org.trestle.operations.diagnostics.reachability.ReachabilityCommands;
-import org.trestle.operations.diagnostics.reachability.UnexpectedHostHeaderDetector;
 import org.trestle.runtime.console.Subsystem;
 
 /**

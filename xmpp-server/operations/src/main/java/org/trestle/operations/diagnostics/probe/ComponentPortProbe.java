@@ -10,8 +10,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.feature.reachability.ProbeTlsConnection;
+import org.trestle.feature.reachability.ProbeXmppStream;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.operations.diagnostics.client.ProbeXmppStream;
 import org.trestle.protocol.xml.Element;
 
 /**

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability.admin;
 
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability.probe;
 
 import java.io.IOException;
 import java.nio.file.Files;

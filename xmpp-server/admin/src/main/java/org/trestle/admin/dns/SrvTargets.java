@@ -1,4 +1,4 @@
-package org.trestle.operations.dns;
+package org.trestle.admin.dns;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -6,9 +6,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.admin.dns.DnsReply;
-import org.trestle.admin.dns.DnsResolver;
-import org.trestle.admin.dns.ResolverAddress;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.SRVRecord;

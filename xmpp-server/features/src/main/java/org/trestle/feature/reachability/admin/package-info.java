@@ -4,6 +4,6 @@
  * Each node keeps its evidence in memory, and the doctor combines it.
  */
 @NullMarked
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability.admin;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,10 +11,6 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.trestle.feature.reachability.CopyPasteTokenCodec;
-import org.trestle.feature.reachability.InternalNetworkRanges;
-import org.trestle.feature.reachability.OutsideReport;
-import org.trestle.feature.reachability.ProbeTargetsAndCredentials;
 import org.trestle.feature.turn.checks.RelayPathChecks;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.probe.ProbeLogin;

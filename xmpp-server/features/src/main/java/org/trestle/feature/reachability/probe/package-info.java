@@ -4,6 +4,6 @@
  * running node.
  */
 @NullMarked
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability.probe;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability.admin;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability.probe;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -9,9 +9,9 @@ import java.util.List;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.feature.reachability.ProbeTlsConnection;
+import org.trestle.feature.reachability.ProbeXmppStream;
 import org.trestle.feature.reachability.ServerCertificateTrustCheck;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.operations.diagnostics.client.ProbeXmppStream;
 import org.trestle.protocol.xml.Element;
 
 /** Connects as an XMPP client does, and stops when the server offers SASL mechanisms. Blocking. */

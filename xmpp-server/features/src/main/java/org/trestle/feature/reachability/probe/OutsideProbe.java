@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability.probe;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.dns.DnsResolver;
+import org.trestle.admin.dns.SrvTargets;
 import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
@@ -33,7 +34,6 @@ import org.trestle.feature.reachability.ProbeTlsConnection;
 import org.trestle.feature.reachability.ServerCertificateTrustCheck;
 import org.trestle.feature.turn.checks.RelayPathChecks;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.operations.dns.SrvTargets;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.turn.probe.ProbeTarget;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability.admin;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.InetAddress;
@@ -16,11 +16,11 @@ import org.trestle.base.budget.RequestCost;
 import org.trestle.feature.reachability.OutsideReport;
 import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.reachability.ReceivedProbeReport;
+import org.trestle.feature.reachability.probe.ExternalProbeReportSender;
 import org.trestle.feature.turn.checks.BrowserTurnTestResultParser;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.operations.diagnostics.outside.ExternalProbeReportSender;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.shell.ConsoleException;
 

@@ -1,9 +1,8 @@
-package org.trestle.operations.diagnostics.client;
+package org.trestle.feature.reachability;
 
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
-import org.trestle.feature.reachability.ProbeTlsConnection;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Token;
 import org.trestle.protocol.xml.Tokenizer;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.outside;
+package org.trestle.feature.reachability.probe;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.client;
+package org.trestle.feature.reachability;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,7 +17,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.feature.reachability.ProbeTlsConnection;
 
 final class ProbeXmppStreamTest {
     private static final String STREAM = "<s:stream xmlns:s='" + ProbeXmppStream.STREAMS + "' id='1' ";

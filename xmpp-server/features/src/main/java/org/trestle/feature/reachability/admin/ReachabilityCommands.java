@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.reachability;
+package org.trestle.feature.reachability.admin;
 
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -26,10 +26,10 @@ import org.trestle.feature.reachability.OutsideReport;
 import org.trestle.feature.reachability.ProbeTargetsAndCredentials;
 import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.reachability.ReceivedProbeReport;
+import org.trestle.feature.reachability.probe.OutsideProbeCommand;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.feature.turn.checks.TurnReachabilityCheck;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.operations.diagnostics.outside.OutsideProbeCommand;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
