@@ -1,14 +1,10 @@
 package org.trestle.node;
 
 import com.google.common.base.Suppliers;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -23,6 +19,7 @@ import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
@@ -57,7 +54,7 @@ final class NodeAuthentication {
         KeyDerivation derivation = KeyDerivation.standard(runtime.random);
         started.add("key derivation", derivation);
         clusterKey = new ClusterKey(cluster.tables(), runtime.random);
-        cleaner = cleanupThread();
+        cleaner = BoundedExecutors.create("trestle-account-cleanup", 1, MAX_CLEANUP_TASKS);
         started.add("cleanup thread", cleaner::shutdownNow);
         TombstoneCleanupTask cleanup =
                 new TombstoneCleanupTask(cluster, runtime.store, timers, cleaner, runtime.metrics);
@@ -87,17 +84,6 @@ final class NodeAuthentication {
                 runtime.timers::now,
                 runtime.metrics);
         mechanisms = Suppliers.memoize(() -> hooks.extended(core));
-    }
-
-    /** Creates the executor for account cleanup tasks. Its single thread exists only while there are tasks. */
-    private static ExecutorService cleanupThread() {
-        return new ThreadPoolExecutor(
-                0,
-                1,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(MAX_CLEANUP_TASKS),
-                new DefaultThreadFactory("trestle-account-cleanup", true));
     }
 
     /**

@@ -1,13 +1,12 @@
 package org.trestle.node;
 
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.turn.ClusterRelayRegistry;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
@@ -32,12 +31,7 @@ final class NodeDiagnostics implements AutoCloseable {
     private static final int THREADS = 8;
     private static final int MAX_QUEUED_TASKS = 64;
 
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            THREADS, THREADS, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_TASKS), task -> {
-                Thread thread = new Thread(task, "diagnosis");
-                thread.setDaemon(true);
-                return thread;
-            });
+    private final ExecutorService threads = BoundedExecutors.create("diagnosis", THREADS, MAX_QUEUED_TASKS);
     private final DnsCommands.Dependencies dns;
     private final BridgeProbe probe;
     private final PortProbe portProbe;
@@ -55,7 +49,6 @@ final class NodeDiagnostics implements AutoCloseable {
             LoginJournal journal,
             BridgeLoginRecoveryTracker resolvedRefusals,
             BooleanSupplier serving) {
-        threads.allowCoreThreadTimeOut(true);
         ClusterQuery clusterQuery = new ClusterQuery(cluster);
         ClusterDnsTopologyProvider topologySource =
                 new ClusterDnsTopologyProvider(cluster, settings, config.listen(), relays::all);

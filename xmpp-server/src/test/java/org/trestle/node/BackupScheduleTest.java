@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.upload.InMemoryMembers;
-import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.schedule.BackupAgeAlarm;
 import org.trestle.operations.backup.schedule.BackupScheduleCommands;
@@ -51,7 +51,7 @@ final class BackupScheduleTest {
         section.notes.put("owner", "note");
         for (InMemoryMembers.Member member : nodes) {
             member.level = Cluster.LEVEL_VERIFIED_DATA;
-            ExecutorService executor = BlockingAsyncAdapter.newExecutor("scheduled-backup", 1);
+            ExecutorService executor = BoundedExecutors.create("scheduled-backup", 1, 64);
             BackupScheduleCommands subsystem = new BackupScheduleCommands(
                     new BackupScheduler(new BackupScheduler.Dependencies(
                             member,

@@ -3,8 +3,8 @@ package org.trestle.node;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.schedule.BackupScheduleCommands;
 import org.trestle.operations.backup.schedule.BackupScheduler;
@@ -29,7 +29,7 @@ final class FakeBackupSchedule {
                         creator,
                         location -> new DiskBlobStore(data.resolve("backup-bucket"), () -> Long.MAX_VALUE),
                         new FrozenTimers(),
-                        BlockingAsyncAdapter.newExecutor("scheduled-backup", 1),
+                        BoundedExecutors.create("scheduled-backup", 1, 64),
                         new SimpleMeterRegistry())),
                 Runnable::run);
     }

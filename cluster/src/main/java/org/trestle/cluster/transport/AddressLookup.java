@@ -3,27 +3,17 @@ package org.trestle.cluster.transport;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import org.trestle.base.budget.BoundedExecutors;
 
 /** Resolves hosts to addresses: IP literals immediately, and names on a separate thread because DNS lookups block. */
 final class AddressLookup implements AutoCloseable {
     private static final int MAX_QUEUED_LOOKUPS = 256;
 
-    private final ThreadPoolExecutor resolver =
-            new ThreadPoolExecutor(1, 1, 5, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_LOOKUPS), task -> {
-                Thread thread = new Thread(task, "cluster-resolver");
-                thread.setDaemon(true);
-                return thread;
-            });
-
-    AddressLookup() {
-        resolver.allowCoreThreadTimeOut(true);
-    }
+    private final ExecutorService resolver = BoundedExecutors.create("cluster-resolver", 1, MAX_QUEUED_LOOKUPS);
 
     /** Resolves a host. The stage may complete on any thread, and fails with {@link UnknownHostException}. */
     CompletionStage<InetAddress> lookup(String host) {

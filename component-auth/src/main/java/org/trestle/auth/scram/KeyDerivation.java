@@ -7,17 +7,15 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.prep.SaslPrep;
 
 /**
@@ -39,19 +37,13 @@ public class KeyDerivation implements AutoCloseable {
     private static final byte[] SERVER_KEY = "Server Key".getBytes(StandardCharsets.US_ASCII);
 
     private final SecureRandom random;
-    private final ThreadPoolExecutor executor;
+    private final ExecutorService executor;
     private final LongAdder refused = new LongAdder();
 
     public KeyDerivation(SecureRandom random, int threads, int queue) {
         this.random = random;
-        AtomicInteger count = new AtomicInteger();
-        executor = new ThreadPoolExecutor(
-                threads, threads, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(queue), task -> {
-                    Thread thread = new Thread(task, "trestle-pbkdf2-" + count.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        executor.allowCoreThreadTimeOut(true);
+
+        executor = BoundedExecutors.create("trestle-pbkdf2", threads, queue);
     }
 
     /** Creates an instance with one thread per processor and the default queue. */

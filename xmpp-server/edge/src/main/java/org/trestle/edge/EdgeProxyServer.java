@@ -1,7 +1,6 @@
 package org.trestle.edge;
 
 import io.netty.util.NetUtil;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,16 +10,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.budget.NodeMemory;
 import org.trestle.edge.forward.Forwarder;
 import org.trestle.edge.forward.ForwarderSettings;
@@ -65,13 +62,7 @@ public final class EdgeProxyServer implements AutoCloseable {
      */
     private static final int HEAP_BYTES_PER_CONNECTION = 16 * 1024;
 
-    private final ExecutorService worker = new ThreadPoolExecutor(
-            1,
-            1,
-            0,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_QUEUED_DECISIONS),
-            new DefaultThreadFactory("edge-enrollment", true));
+    private final ExecutorService worker = BoundedExecutors.create("edge-enrollment", 1, MAX_QUEUED_DECISIONS);
     private final LogBuffer logBuffer = new LogBuffer();
     private final EnrollmentTokenAuthorizer gate;
     private final HostNetworkMonitor network;

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Meter;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,13 +15,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -62,13 +59,8 @@ public final class Federation implements FederationService, FederationAdminOpera
     private final S2sSessionDependencies services;
     private final OutboundLinks links;
     private final FederationPortListener port;
-    private final ExecutorService worker = new ThreadPoolExecutor(
-            0,
-            1,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_QUEUED_VALIDATIONS),
-            new DefaultThreadFactory("trestle-federation-certificates", true));
+    private final ExecutorService worker =
+            BoundedExecutors.create("trestle-federation-certificates", 1, MAX_QUEUED_VALIDATIONS);
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private final List<Meter> meters = new ArrayList<>();
     private volatile FederationPolicy policy;

@@ -2,22 +2,18 @@ package org.trestle.feature.ldap;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +29,7 @@ import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapSettings;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.PasswordVerdict;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.base.time.Timers;
@@ -183,23 +180,12 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
         }
     }
 
-    private static ExecutorService executor(String name, int threads, int queue) {
-        ThreadPoolExecutor executor = new ThreadPoolExecutor(
-                threads,
-                threads,
-                1,
-                TimeUnit.MINUTES,
-                new ArrayBlockingQueue<>(queue),
-                new DefaultThreadFactory(name, true));
-        executor.allowCoreThreadTimeOut(true);
-        return executor;
-    }
-
     /** The threads and the health of one domain's directory. */
     private final class DomainWorker {
         private final String domain;
-        private final ExecutorService logins = executor("trestle-ldap-login", LOGIN_THREADS, MAX_QUEUED_LOGINS);
-        private final ExecutorService background = executor("trestle-ldap-sync", 1, 1);
+        private final ExecutorService logins =
+                BoundedExecutors.create("trestle-ldap-login", LOGIN_THREADS, MAX_QUEUED_LOGINS);
+        private final ExecutorService background = BoundedExecutors.create("trestle-ldap-sync", 1, 1);
         private final AtomicBoolean running = new AtomicBoolean();
         private final Object lock = new Object();
         private @Nullable LdapDomain directory;

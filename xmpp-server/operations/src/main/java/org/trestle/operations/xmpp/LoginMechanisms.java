@@ -7,10 +7,7 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -20,6 +17,7 @@ import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.PkiFile;
 
@@ -70,11 +68,7 @@ public final class LoginMechanisms {
      * tasks when its queue is full.
      */
     public static ExecutorService newQueryExecutor() {
-        return new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_TASKS), task -> {
-            Thread thread = new Thread(task, "session-queries");
-            thread.setDaemon(true);
-            return thread;
-        });
+        return BoundedExecutors.create("session-queries", 1, MAX_QUEUED_TASKS);
     }
 
     private static <T> void registerRefusalCounter(

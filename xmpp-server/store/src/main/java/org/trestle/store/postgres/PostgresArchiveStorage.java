@@ -3,7 +3,6 @@ package org.trestle.store.postgres;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -12,16 +11,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LatestStoreWritePosition;
@@ -66,8 +63,9 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
     private final Timers timers;
     private final ArchiveShipper shipper;
     private final Counter queries;
-    private final ExecutorService background = executor("postgres-shipper", 1);
-    private final ExecutorService readers = executor("postgres-query", PostgresDatabase.MAX_CONNECTIONS - 1);
+    private final ExecutorService background = BoundedExecutors.create("postgres-shipper", 1, MAX_QUEUED_QUERIES);
+    private final ExecutorService readers =
+            BoundedExecutors.create("postgres-query", PostgresDatabase.MAX_CONNECTIONS - 1, MAX_QUEUED_QUERIES);
     private final AtomicBoolean running = new AtomicBoolean();
     private final ListenerRegistration changes;
     private final Object poolLock = new Object();
@@ -102,18 +100,6 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
         this.changes = tables.watch(PostgresSettings.TABLE, (before, after) -> start());
         store.useTier(this);
         start();
-    }
-
-    private static ExecutorService executor(String name, int threads) {
-        ThreadPoolExecutor executor = new ThreadPoolExecutor(
-                threads,
-                threads,
-                1,
-                TimeUnit.MINUTES,
-                new LinkedBlockingQueue<>(MAX_QUEUED_QUERIES),
-                new DefaultThreadFactory(name, true));
-        executor.allowCoreThreadTimeOut(true);
-        return executor;
     }
 
     /** Returns why this node cannot use the configured database, or null if it can or none is configured. */

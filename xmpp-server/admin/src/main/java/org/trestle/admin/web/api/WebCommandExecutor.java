@@ -1,13 +1,11 @@
 package org.trestle.admin.web.api;
 
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.runtime.console.ConsoleCommand;
 
 /**
@@ -17,32 +15,14 @@ import org.trestle.runtime.console.ConsoleCommand;
  */
 public final class WebCommandExecutor implements AutoCloseable {
     private static final int MAX_QUEUED_COMMANDS = 64;
-    private static final long IDLE_SECONDS = 60;
 
-    private final ThreadPoolExecutor readPool;
-    private final ThreadPoolExecutor writePool;
+    private final ExecutorService readPool;
+    private final ExecutorService writePool;
 
     /** @param maxThreads the maximum number of concurrent commands in each pool */
     public WebCommandExecutor(int maxThreads) {
-        this.readPool = threads("web-look-", maxThreads);
-        this.writePool = threads("web-change-", maxThreads);
-    }
-
-    private static ThreadPoolExecutor threads(String name, int maxThreads) {
-        AtomicInteger count = new AtomicInteger();
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                maxThreads,
-                maxThreads,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(MAX_QUEUED_COMMANDS),
-                task -> {
-                    Thread thread = new Thread(task, name + count.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
+        this.readPool = BoundedExecutors.create("web-look", maxThreads, MAX_QUEUED_COMMANDS);
+        this.writePool = BoundedExecutors.create("web-change", maxThreads, MAX_QUEUED_COMMANDS);
     }
 
     /** Runs the task in the pool for its kind of command. */

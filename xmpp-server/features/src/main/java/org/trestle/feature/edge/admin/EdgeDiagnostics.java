@@ -1,6 +1,5 @@
 package org.trestle.feature.edge.admin;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -12,15 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.feature.edge.EdgeStore;
@@ -57,13 +55,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
     private static final int MAX_QUEUED_TASKS = 512;
 
     private final Parts parts;
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_QUEUED_TASKS),
-            new DefaultThreadFactory("edge-doctor", true));
+    private final ExecutorService threads = BoundedExecutors.create("edge-doctor", THREADS, MAX_QUEUED_TASKS);
 
     /**
      * The sources of the information from which the edge proxies are diagnosed.
@@ -81,7 +73,6 @@ public final class EdgeDiagnostics implements AutoCloseable {
 
     public EdgeDiagnostics(Parts parts) {
         this.parts = parts;
-        threads.allowCoreThreadTimeOut(true);
     }
 
     static boolean isRecent(EdgeStatusReport.Activity activity) {

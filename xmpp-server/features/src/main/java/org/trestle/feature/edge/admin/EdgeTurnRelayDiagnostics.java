@@ -21,7 +21,7 @@ import org.trestle.turn.relay.RelayRefusal;
 
 /**
  * The doctor's findings about the TURN relay of one edge. Whether outside clients reach it is evaluated in
- * {@code diagnostics.reachability}, like the same question for the nodes' relays.
+ * {@code reachability.admin}, like the same question for the nodes' relays.
  */
 final class EdgeTurnRelayDiagnostics {
     private static final Set<HealthCheckCategory> MEDIA = Set.of(HealthCheckCategory.MEDIA);

@@ -2,18 +2,15 @@ package org.trestle.feature.federation.admin;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.trestle.admin.dns.DnsResolver;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.connect.RemoteServerDialer;
 import org.trestle.feature.federation.stream.FederationTls;
@@ -27,13 +24,7 @@ public final class FederationNetworkAdapter implements RemoteServerDialer, AutoC
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_QUEUED_LOOKUPS = 4096;
 
-    private final ExecutorService lookups = new ThreadPoolExecutor(
-            0,
-            1,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_QUEUED_LOOKUPS),
-            new DefaultThreadFactory("trestle-federation-dns", true));
+    private final ExecutorService lookups = BoundedExecutors.create("trestle-federation-dns", 1, MAX_QUEUED_LOOKUPS);
     private final int port;
     private final ProxyProtocolConfig proxies;
     private final RemoteXmppServerResolver lookup;

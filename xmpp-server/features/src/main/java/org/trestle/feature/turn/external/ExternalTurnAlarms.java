@@ -3,14 +3,13 @@ package org.trestle.feature.turn.external;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
 import org.trestle.feature.turn.external.ExternalTurnServerStatus.Status;
 
@@ -24,18 +23,14 @@ public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoClosea
 
     private final ExternalTurnServerStore relays;
     private final Timers timers;
-    private final ThreadPoolExecutor thread;
+    private final ExecutorService thread;
     private volatile List<Alarm> alarms = List.of();
     private volatile boolean open = true;
 
     public ExternalTurnAlarms(ExternalTurnServerStore relays, Timers timers) {
         this.relays = relays;
         this.timers = timers;
-        this.thread = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(1), task -> {
-            Thread started = new Thread(task, "relay-alarms");
-            started.setDaemon(true);
-            return started;
-        });
+        this.thread = BoundedExecutors.create("relay-alarms", 1, 1);
     }
 
     public void begin() {

@@ -1,6 +1,5 @@
 package org.trestle.feature.upload.storage;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -10,12 +9,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.FailureCauses;
 
 /** Connects the blocking code of this package with event loops and with the cluster's asynchronous interfaces. */
@@ -29,15 +27,7 @@ public final class BlockingAsyncAdapter {
 
     /** Returns a bounded executor that has no threads while it is idle. */
     public static ExecutorService newExecutor(String name, int threads) {
-        ThreadPoolExecutor executor = new ThreadPoolExecutor(
-                threads,
-                threads,
-                30,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(MAX_QUEUED_TASKS),
-                new DefaultThreadFactory(name, true));
-        executor.allowCoreThreadTimeOut(true);
-        return executor;
+        return BoundedExecutors.create(name, threads, MAX_QUEUED_TASKS);
     }
 
     /**

@@ -6,8 +6,8 @@ import java.util.concurrent.Executor;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
 import org.trestle.feature.upload.storage.S3BucketProvider;
 import org.trestle.operations.backup.BackupCreator;
 
@@ -37,7 +37,7 @@ public final class BackupScheduleCapability {
                 creator,
                 S3BucketProvider::connectToS3,
                 node.timers(),
-                BlockingAsyncAdapter.newExecutor("scheduled-backup", 1),
+                BoundedExecutors.create("scheduled-backup", 1, 1),
                 node.metrics()));
 
         NodeHooks hooks = node.hooks();

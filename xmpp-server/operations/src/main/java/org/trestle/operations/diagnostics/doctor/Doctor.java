@@ -5,15 +5,15 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.runtime.console.CommandDefinition;
@@ -35,7 +35,7 @@ public final class Doctor implements Subsystem {
     private final List<Subsystem> parts;
     private final Duration timeout;
     private final boolean servesClients;
-    private final ThreadPoolExecutor threads;
+    private final ExecutorService threads;
 
     /** @param parts the subsystems to check */
     public Doctor(List<Subsystem> parts) {
@@ -56,13 +56,8 @@ public final class Doctor implements Subsystem {
         this.timeout = timeout;
         this.parts = List.copyOf(parts);
         // Size the queue for two concurrent runs of "xmpp doctor", each with one task per subsystem.
-        ArrayBlockingQueue<Runnable> waiting = new ArrayBlockingQueue<>(2 * this.parts.size());
-        threads = new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, waiting, task -> {
-            Thread made = new Thread(task, "doctor");
-            made.setDaemon(true);
-            return made;
-        });
-        threads.allowCoreThreadTimeOut(true);
+
+        threads = BoundedExecutors.create("doctor", THREADS, 2 * this.parts.size());
     }
 
     @Override

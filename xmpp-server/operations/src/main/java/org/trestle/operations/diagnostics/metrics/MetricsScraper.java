@@ -2,28 +2,21 @@ package org.trestle.operations.diagnostics.metrics;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BoundedExecutors;
 
 /**
  * Renders the metrics on a dedicated thread, because some of them are read from files. All requests that arrive while a
  * scrape is queued receive the result of that scrape, so at most one is queued. Thread-safe.
  */
 public final class MetricsScraper implements AutoCloseable {
-    private static final long IDLE_THREAD_SECONDS = 120;
 
     private final PrometheusMeterRegistry registry;
     private final List<Source> sources;
-    private final ThreadPoolExecutor thread =
-            new ThreadPoolExecutor(1, 1, IDLE_THREAD_SECONDS, TimeUnit.SECONDS, new ArrayBlockingQueue<>(1), task -> {
-                Thread scraping = new Thread(task, "metrics");
-                scraping.setDaemon(true);
-                return scraping;
-            });
+    private final ExecutorService thread = BoundedExecutors.create("metrics", 1, 1);
     private final Object lock = new Object();
     private @Nullable CompletableFuture<String> queued;
 
@@ -40,7 +33,6 @@ public final class MetricsScraper implements AutoCloseable {
     public MetricsScraper(PrometheusMeterRegistry registry, List<Source> sources) {
         this.registry = registry;
         this.sources = List.copyOf(sources);
-        thread.allowCoreThreadTimeOut(true);
     }
 
     /** Returns all metrics in the Prometheus text format. */

@@ -8,17 +8,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.alarm.AlarmTracker.ActiveAlarm;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -72,19 +70,8 @@ public final class AlarmNotifier implements AutoCloseable {
                                 Stream.ofNullable(config.webhook()).map(WebhookChannel::new))
                         .flatMap(each -> each.map(NotificationChannel.class::cast))
                         .toList(),
-                thread(),
+                BoundedExecutors.create("alarms-out", 1, MAX_QUEUED_NOTIFICATIONS),
                 registry);
-    }
-
-    private static Executor thread() {
-        ThreadPoolExecutor one = new ThreadPoolExecutor(
-                1, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_NOTIFICATIONS), task -> {
-                    Thread newThread = new Thread(task, "alarms-out");
-                    newThread.setDaemon(true);
-                    return newThread;
-                });
-        one.allowCoreThreadTimeOut(true);
-        return one;
     }
 
     AlarmNotifier(
