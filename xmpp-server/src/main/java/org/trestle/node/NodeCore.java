@@ -287,8 +287,7 @@ final class NodeCore {
                         services.turn.identity().now()),
                 () -> HostResources.now(config.data()),
                 timers::now));
-        KnownSecrets secrets = new KnownSecrets(
-                access.callBridges, services.turnTables, services.externalRelays, options.turn(), hooks::secrets);
+        KnownSecrets secrets = new KnownSecrets(access.callBridges, hooks::secrets);
         return new SupportCommands(
                 new CommandDispatcher(hooks.commands()),
                 new SupportCommands.Dependencies(

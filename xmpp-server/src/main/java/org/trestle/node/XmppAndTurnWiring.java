@@ -21,6 +21,7 @@ import org.trestle.feature.reachability.ExternalTrafficTracker;
 import org.trestle.feature.turn.ClusterRelayRegistry;
 import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
 import org.trestle.feature.turn.TurnMeters;
+import org.trestle.feature.turn.TurnSecrets;
 import org.trestle.feature.turn.TurnService;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.net.ServerIdentity;
@@ -56,7 +57,6 @@ final class XmppAndTurnWiring {
     final DnsResolver resolver;
     final AcmeChallengeStore challenges;
     final NodeCertificates keys;
-    final ReplicatedTurnCredentialStore turnTables;
     final ClusterRelayRegistry relays;
     final TurnService turn;
     final ExecutorService queryExecutor;
@@ -103,7 +103,7 @@ final class XmppAndTurnWiring {
             ServerIdentity own = keys.own();
             return new TlsCredential(own.key(), own.chain());
         });
-        turnTables = new ReplicatedTurnCredentialStore(cluster.tables(), runtime.random);
+        ReplicatedTurnCredentialStore turnTables = new ReplicatedTurnCredentialStore(cluster.tables(), runtime.random);
         relays = new ClusterRelayRegistry(cluster, turnTables, timers, runtime.metrics);
         turn = new TurnService(new TurnService.Dependencies(
                 config,
@@ -125,6 +125,7 @@ final class XmppAndTurnWiring {
         journal = new LoginJournal(queryExecutor, () -> timers.now().toEpochMilli());
         outsideTraffic = new ExternalTrafficTracker(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
+        hooks.addSecrets(new TurnSecrets(turnTables, options.turn(), externalRelays));
         edges = new EdgeService(new EdgeService.Dependencies(
                 config.node().name(),
                 options.cluster().placement().site(),

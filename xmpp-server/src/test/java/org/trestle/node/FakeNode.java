@@ -79,6 +79,7 @@ import org.trestle.feature.spam.SpamReportRows;
 import org.trestle.feature.turn.RelayRefusalCollector;
 import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
 import org.trestle.feature.turn.TurnAdminOperations;
+import org.trestle.feature.turn.TurnSecrets;
 import org.trestle.feature.turn.TurnSubsystem;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.migration.MigrationCommands;
@@ -573,10 +574,15 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         () -> Instant.parse("2026-11-21T15:30:00Z"))),
                 new KnownSecrets(
                         callBridges,
-                        turn.shared(),
-                        new ExternalTurnServerStore(tables),
-                        turnConfig(data),
-                        new LdapSettingsStore(tables)::secrets),
+                        () -> Stream.of(
+                                        new TurnSecrets(
+                                                        turn.shared(),
+                                                        turnConfig(data),
+                                                        new ExternalTurnServerStore(tables))
+                                                .get(),
+                                        new LdapSettingsStore(tables).secrets())
+                                .flatMap(List::stream)
+                                .toList()),
                 callBridges,
                 Runnable::run,
                 () -> Instant.parse("2026-11-21T15:30:00Z"));

@@ -22,6 +22,7 @@ public final class GroupsCapability {
             .table(Membership.TABLE, CONFIGURATION)
             .table(RoomGroups.TABLE, CONFIGURATION)
             .table(GroupBookmarkSync.TABLE, DURABLE_STATE)
+            .access(GroupAccess::grantsOf, Membership.TABLE, "of-account.shared-contacts", RoomGroups.TABLE)
             .alarm(
                     GroupSyncTask.GROUP_SYNC_INCOMPLETE,
                     "A roster or a room has no space for all members of its groups.")

@@ -20,7 +20,9 @@ import org.trestle.feature.mam.AccountArchiveFeature;
 import org.trestle.feature.offline.OfflineFeature;
 import org.trestle.feature.offline.OfflineStore;
 import org.trestle.feature.pubsub.PubSubFeature;
+import org.trestle.feature.pubsub.store.PubSubAccess;
 import org.trestle.feature.pubsub.store.PubSubScheduler;
+import org.trestle.feature.roster.ContactAccess;
 import org.trestle.feature.roster.RosterFeature;
 import org.trestle.feature.stanzaid.StanzaIdFeature;
 import org.trestle.feature.time.TimeFeature;
@@ -64,6 +66,8 @@ public final class XmppFeatureCatalog {
             .table("of-account.pubsub-members", DURABLE_STATE)
             .table("of-account.avatar", DURABLE_STATE)
             .table("of-account.pubsub-remote", LIVE_STATE)
+            .access(PubSubAccess::grantsOf, "of-account.pubsub-members")
+            .access(ContactAccess::grantsOf, "of-account.rosters")
             .limits(() -> List.of(OfflineStore.OFFLINE_ANONYMOUS, PubSubScheduler.PUBSUB_REQUESTS))
             .build();
 

@@ -16,10 +16,6 @@ import org.trestle.admin.capability.NodeContext;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.devices.UserDeviceCommands;
-import org.trestle.feature.groups.GroupAccess;
-import org.trestle.feature.muc.maintenance.RoomAccess;
-import org.trestle.feature.pubsub.store.PubSubAccess;
-import org.trestle.feature.roster.ContactAccess;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -45,10 +41,6 @@ public final class UserGrantCommands {
                     "of-account.uploads",
                     "of-account.guest-bridge",
                     ".page-sessions")
-            .access(GroupAccess::grantsOf, "of-account.groups", "of-account.shared-contacts", "of-room.groups")
-            .access(RoomAccess::grantsOf, "rooms", "of-room.names")
-            .access(PubSubAccess::grantsOf, "of-account.pubsub-members")
-            .access(ContactAccess::grantsOf, "of-account.rosters")
             .build();
 
     private static final String KEEP_MEMBERSHIPS = "--keep-memberships";

@@ -9,6 +9,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.muc.archive.ArchiveFeature;
 import org.trestle.feature.muc.invitation.InvitationFeature;
+import org.trestle.feature.muc.maintenance.RoomAccess;
 import org.trestle.feature.muc.moderation.ModerationFeature;
 import org.trestle.feature.muc.selfping.SelfPingFeature;
 import org.trestle.feature.muc.store.RoomLimits;
@@ -33,6 +34,7 @@ public final class RoomsCapability {
             .table("of-room.creator", CONFIGURATION)
             .table("room-events", DURABLE_STATE)
             .table("room-occupants", LIVE_STATE)
+            .access(RoomAccess::grantsOf, "rooms", "of-room.names")
             .limits(() -> List.of(
                     RoomLimits.ROOMS_ANONYMOUS,
                     RoomLimits.ROOMS_MEETINGS,
