@@ -101,7 +101,7 @@ final class ArchitectureTest {
         rules.neverSleeps()
                 .neverBlocks(
                         packages(
-                                "node runtime admin operations migration feature.imports feature.upload feature.turn feature.ldap feature.edge bridge"))
+                                "node runtime admin operations migration feature.imports feature.upload feature.turn feature.ldap feature.edge feature.reachability.probe bridge"))
                 .hasNoSynchronizedMethods()
                 .usesNoDefaultExecutors();
     }

@@ -57,8 +57,8 @@ final class SharedMechanismRules {
             // Programs that are no members, and commands that run without a node.
             "(edge|bridge|turn)\\..*|node.TurnMain|operations.diagnostics.doctor.StartupDiagnosis",
             // Checks of what another program would accept now, and the Date header.
-            "feature.reachability.ServerCertificateTrustCheck",
-            "operations.diagnostics.(outside\\..*|probe.ComponentPortProbe)|net.RemoteServerTrustManager|net.http.ResponseWriter",
+            "feature.reachability.(ServerCertificateTrustCheck|probe\\..*)",
+            "operations.diagnostics.probe.ComponentPortProbe|net.RemoteServerTrustManager|net.http.ResponseWriter",
             // Certificates that an operator supplies or creates on this machine, and the one for an ACME challenge.
             "admin.certificates.(PkiCommands|TlsIdentityArgumentLoader)|runtime.pki.Certificates",
             "operations.certificates.acme.AcmeChallengeKeyManager");
