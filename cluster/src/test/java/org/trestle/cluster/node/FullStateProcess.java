@@ -5,10 +5,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.StateFullException;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
 
 /**
@@ -42,7 +45,8 @@ final class FullStateProcess {
     private static void run(String[] args) throws Exception {
         LoopbackCluster nodes = new LoopbackCluster();
         Path data = Path.of(args[0]);
-        ClusterNode node = nodes.open(nodes.settings(data, Integer.parseInt(args[1])));
+        ClusterNode node = nodes.open(nodes.settings(data, Integer.parseInt(args[1]))
+                .withTables(TableCatalog.CORE.with(Map.of("of-account.offline", TableKind.DURABLE_STATE))));
         nodes.until(() -> node.serving() ? "" : node.status().toString());
         switch (args[2]) {
             case "fill" -> fill(nodes, node, data);
