@@ -19,6 +19,7 @@ import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -278,8 +279,10 @@ final class AtomixLog implements ReplicatedLog {
         long newest = raft.getLogWriter().getLastIndex();
         Configuration known = raft.getCluster().getConfiguration();
         long index = Math.max(newest, known == null ? 0 : known.index()) + 1;
+        // Atomix's serializer does not know the immutable lists.
+        List<RaftMember> members = new ArrayList<>(List.of(only));
         raft.getCluster()
-                .configure(new Configuration(index, raft.getTerm(), timers.now().toEpochMilli(), List.of(only)));
+                .configure(new Configuration(index, raft.getTerm(), timers.now().toEpochMilli(), members));
     }
 
     /**

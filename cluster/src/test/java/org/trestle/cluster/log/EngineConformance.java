@@ -78,11 +78,13 @@ public abstract class EngineConformance {
             nodes.running().forEach(Node::kill);
             last.restart();
             assertEquals(0, last.tally().count(), "nothing is applied without a quorum");
+            long term = last.log().status().term();
             last.kill();
             last.start(Start.ALONE);
             assertEquals(100, LogCluster.get(last.log().barrier()));
             assertEquals(100, last.tally().count());
             assertEquals(1, nodes.voters(last));
+            assertEquals(term + 1, last.log().status().term(), "the first election succeeds");
         }
     }
 
