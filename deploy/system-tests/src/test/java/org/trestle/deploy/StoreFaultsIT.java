@@ -10,6 +10,8 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.StanzaError;
@@ -22,7 +24,11 @@ import org.junit.jupiter.api.Timeout;
 @Tag("extended")
 @Timeout(400)
 final class StoreFaultsIT {
-    private static final String LARGE = "x".repeat(100_000);
+    /** The letters are random, because the log compresses its commands. */
+    private static final String LARGE = new Random(1)
+            .ints(100_000, 'a', 'z' + 1)
+            .mapToObj(Character::toString)
+            .collect(Collectors.joining());
 
     /** Enough large messages to close a segment of the log. */
     private static final int MESSAGES = 100;
