@@ -471,9 +471,15 @@ async function edgesAndAcme() {
   edge.tunnels = [{ ...edge.tunnels[0], up: true }, { node: "node2", up: false, lastError: "connection refused" }];
   edge.relay = { running: true, allocations: 4 };
   await page.route("**/api/v2/edge/status", (route) => route.fulfill({ json: status }));
+  // The node's real number varies, because the closed page of the call's guest may not have released its allocation.
+  await page.route("**/api/v2/xmpp/load", async (route) => {
+    const load = await (await route.fetch()).json();
+    Object.assign(load.nodes[0], { relaysUdp: 1, relaysTcp: 0, relaysTls: 0 });
+    await route.fulfill({ json: load });
+  });
   await page.reload();
   await row(edge.name).getByText("1 of 2 up").waitFor();
-  await figure("relay allocations", 4);
+  await figure("relay allocations", 5);
   await text(`From node2 to ${edge.name}: connection refused`);
   await open("Certificates");
   await row(status.published[0].name).waitFor();
