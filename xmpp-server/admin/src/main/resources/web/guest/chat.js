@@ -1,4 +1,4 @@
-// The text chat of a call. The bridge stores no messages, so a participant sees those that were sent during its stay.
+// The text chat of a call. The bridge has no history, so a participant sees only the messages that were sent since its admission.
 // The tab keeps them across a reload.
 import {CLIENT, xml} from './xmpp.js';
 

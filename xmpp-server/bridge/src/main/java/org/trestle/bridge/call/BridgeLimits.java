@@ -47,7 +47,7 @@ public final class BridgeLimits {
     private static final int MAX_OPTIONAL_BYTES = 6 << 20;
 
     /** An estimate of a stanza's addresses and tags. */
-    private static final int ENVELOPE_BYTES = 250;
+    static final int ENVELOPE_BYTES = 250;
 
     private final BridgeClusterLink link;
     private final KeyedRateLimiter stanzas;

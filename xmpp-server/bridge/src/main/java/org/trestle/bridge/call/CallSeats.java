@@ -25,6 +25,7 @@ final class CallSeats {
     /** The mutable form of a {@link Seat}. */
     static final class Entry {
         final String nickname;
+        final MissedChat missed = new MissedChat();
         String grant = "";
         Role role = Role.WAITING;
         boolean muted;

@@ -255,6 +255,7 @@ public final class HostedCall {
                 .build();
         send(presence(newcomer, newcomer, joined));
         sendWaitingList(newcomer);
+        newcomer.seat.missed.take().forEach(line -> send(line.to(newcomer)));
         media.joined(newcomer);
     }
 
@@ -382,12 +383,19 @@ public final class HostedCall {
         return list.build();
     }
 
-    /** Sends a chat message to all participants. A duplicate message is sent only to its sender, as a confirmation. */
+    /**
+     * Sends a chat message to all participants, and keeps it for those who may return to their seats. A duplicate message is
+     * sent only to its sender, as a confirmation.
+     */
     void chat(CallParticipant from, @Nullable String messageId, Payload body) {
-        boolean duplicate = messageId != null && !remember(recentMessages, from.nickname() + "/" + messageId);
-        for (CallParticipant recipient : duplicate ? List.of(from) : participants.values()) {
-            send(new Message(Message.Type.GROUPCHAT, recipient.jid(), occupantJid(from), messageId, null, body));
+        MissedChat.Line line = new MissedChat.Line(occupantJid(from), messageId, body);
+        if (messageId != null && !remember(recentMessages, from.nickname() + "/" + messageId)) {
+            send(line.to(from));
+            return;
         }
+        participants.values().forEach(recipient -> send(line.to(recipient)));
+        seats.matching(seat -> seat.occupant == null && seat.role != Role.WAITING)
+                .forEach(seat -> seat.missed.add(line));
     }
 
     private static boolean remember(Set<String> recent, String value) {

@@ -7,6 +7,7 @@ import static org.trestle.bridge.call.ScriptedCall.NS;
 import static org.trestle.bridge.call.ScriptedCall.condition;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -15,6 +16,7 @@ import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
@@ -233,6 +235,47 @@ final class CallStanzaHandlerTest {
             call.chat("bob", "flood" + i, "again");
         }
         assertEquals("policy-violation", condition(call.chat("bob", "3", "again")));
+    }
+
+    @Test
+    void aParticipantWhoReturnsGetsTheLatestMessagesThatItMissed() {
+        call.join("owner");
+        call.joinAndHoldSeat("bob");
+        call.chat("owner", "seen", "hello");
+        call.leave("bob");
+        call.chat("owner", "first", "hello");
+        call.chat("owner", "second", "hello");
+        assertEquals(List.of(), chatIds(call.join("newcomer")));
+        assertEquals(List.of("first", "second"), chatIds(call.joinAndHoldSeat("bob")));
+
+        call.leave("bob");
+        for (int i = 0; i < 10; i++) {
+            call.chat("owner", "long" + i, "x".repeat(CallStanzaHandler.MAX_CHAT_CHARS));
+        }
+        assertEquals(
+                List.of("long3", "long4", "long5", "long6", "long7", "long8", "long9"),
+                chatIds(call.joinAndHoldSeat("bob")));
+    }
+
+    @Test
+    void noChatIsKeptForAWaitingGuest() {
+        call.waitingRoom = true;
+        call.join("owner");
+        call.joinAndHoldSeat("guest");
+        call.leave("guest");
+        call.chat("owner", "private", "hello");
+        call.waitingRoom = false;
+        List<Stanza> sent = new ArrayList<>(call.joinAndHoldSeat("guest"));
+        sent.addAll(call.heartbeat());
+        assertTrue(sent.stream().map(ScriptedCall::route).anyMatch("owner to guest"::equals), "the guest is admitted");
+        assertEquals(List.of(), chatIds(sent));
+    }
+
+    private static List<String> chatIds(List<Stanza> stanzas) {
+        return stanzas.stream()
+                .filter(stanza -> stanza instanceof Message message && message.type() == Message.Type.GROUPCHAT)
+                .map(Stanza::id)
+                .toList();
     }
 
     @Test

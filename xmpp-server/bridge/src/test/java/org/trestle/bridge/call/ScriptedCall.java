@@ -100,6 +100,13 @@ final class ScriptedCall implements BridgeClusterLink {
         return presence(user, user, ticket(user, AdmissionTicket.Kind.ENTRY));
     }
 
+    List<Stanza> joinAndHoldSeat(String user) {
+        Element nick = Element.of("nick", ParticipantState.NICK).text(user).build();
+        Element proof = Element.parse(
+                "<ticket" + NS + " hold='true'>" + ticket(user, AdmissionTicket.Kind.ENTRY) + "</ticket>");
+        return receive(Presence.of(Presence.Type.AVAILABLE, client(user), CALL.withResource(user), nick, proof));
+    }
+
     /** @param name XML text */
     List<Stanza> presence(String user, String name, String ticket) {
         Element nick = Element.parse("<nick xmlns='" + ParticipantState.NICK + "'>" + name + "</nick>");
