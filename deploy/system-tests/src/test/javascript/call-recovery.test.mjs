@@ -6,6 +6,7 @@ import FakeTimers from "@sinonjs/fake-timers";
 import { JSDOM } from "jsdom";
 import { Call } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/call.js";
 import { Client } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/client.js";
+import { ServerConnection } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/server-connection.js";
 import { VideoReduction } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/video-reduction.js";
 import { Line, peerConnectionClass, socketClass } from "./simulated-network.mjs";
 import { Server } from "./simulated-server.mjs";
@@ -235,3 +236,28 @@ test("a slow computer reduces video step by step, and restores it ever more caut
   assert.deepEqual([run(5, 1_500), run(60, 900), run(5, 300, true), run(20, 1_500)], [1, 1, 2, 2]);
   assert.deepEqual([run(30, 100), run(30, 100), run(30, 100)], [1, 1, 0]);
 });
+
+for (const [answering, expected] of [["selected", "stalled"], ["media", "working"]]) {
+  test(`a connection to Janus without media is ${expected} while the ${answering} pair answers its checks`, async (t) => {
+    const clock = installClock(t), pair = (id) => ({ id, type: "candidate-pair", bytesReceived: 0, responsesReceived: 0 });
+    const pairs = { selected: pair("selected"), media: pair("media") }, video = { id: "video", type: "inbound-rtp", kind: "video", packetsReceived: 0 };
+    globalThis.RTCPeerConnection = class extends EventTarget {
+      connectionState = "connected";
+      getStats = async () => new Map([pairs.selected, pairs.media, video].map((report) => [report.id, { ...report }]));
+    };
+    const ignore = () => undefined;
+    const connection = new ServerConnection({}, { allow: (millis) => millis }, 5_000, { changed: ignore, sampled: ignore, measured: ignore, silent: ignore });
+    connection.peer.dispatchEvent(new Event("connectionstatechange"));
+    for (let time = 0; time < 5_000; time += SAMPLE_MILLIS) {
+      pairs.media.bytesReceived += 1_000;
+      video.packetsReceived++;
+      await clock.tickAsync(SAMPLE_MILLIS);
+    }
+    assert.equal(connection.condition, "working");
+    for (let second = 0; second < 3; second++) {
+      pairs[answering].responsesReceived++;
+      await clock.tickAsync(1_000);
+    }
+    assert.equal(connection.condition, expected);
+  });
+}

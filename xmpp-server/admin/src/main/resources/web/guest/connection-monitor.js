@@ -30,10 +30,22 @@ export class ConnectionMonitor {
   steadyMillis = 0;
   /** The media packets sent and received so far. */
   packets = 0;
-  #activity = 0;
+  #peerKeepsItsPair;
+  /** The candidate pairs of the previous sample, by ID. @type {Map<string, any>} */
+  #pairs = new Map();
+  /** The ID of the pair on which data has last arrived. */
+  #dataPair = '';
   #audioPackets = 0;
   /** The reports of the previous measurement. @type {RTCStatsReport | null} */
   #previous = null;
+
+  /**
+   * @param {boolean} peerKeepsItsPair whether the other side keeps sending on a candidate pair that has failed, as Janus does. The
+   *     browser may have selected another pair, whose connectivity checks then say nothing about the media.
+   */
+  constructor(peerKeepsItsPair = false) {
+    this.#peerKeepsItsPair = peerKeepsItsPair;
+  }
 
   /**
    * Samples the connection until it is closed.
@@ -60,19 +72,32 @@ export class ConnectionMonitor {
    * @param {number} millis the time since the previous sample
    */
   #sample(reports, millis) {
-    let activity = 0, audioPackets = 0;
+    let audioPackets = 0;
     this.packets = 0;
-    for (const {type, kind, bytesReceived = 0, responsesReceived = 0, packetsReceived = 0, packetsSent = 0} of reports) {
-      if (type === 'candidate-pair') activity += bytesReceived + responsesReceived;
+    for (const {type, kind, packetsReceived = 0, packetsSent = 0} of reports) {
       if (type === 'inbound-rtp' && kind === 'audio') audioPackets += packetsReceived;
       if (type === 'inbound-rtp' || type === 'outbound-rtp') this.packets += packetsReceived + packetsSent;
     }
-    // The totals drop when the browser discards a candidate pair or a stream.
-    const hasAudio = audioPackets > this.#audioPackets, hasTraffic = hasAudio || activity > this.#activity;
+    // The total drops when the browser discards a stream.
+    const hasAudio = audioPackets > this.#audioPackets;
+    const hasTraffic = this.#hasReceived(reports.filter(({type}) => type === 'candidate-pair')) || hasAudio;
     if (hasTraffic) this.steadyMillis = this.silentMillis ? 0 : this.steadyMillis + millis;
     this.silentMillis = hasTraffic ? 0 : this.silentMillis + millis;
     this.audioSilentMillis = hasAudio ? 0 : this.audioSilentMillis + millis;
-    [this.#activity, this.#audioPackets] = [activity, audioPackets];
+    this.#audioPackets = audioPackets;
+  }
+
+  /**
+   * Returns whether data or a relevant response to a connectivity check has arrived since the previous sample.
+   * @param {any[]} pairs
+   */
+  #hasReceived(pairs) {
+    /** @param {string} counter */
+    const increased = (counter) => pairs.filter((pair) => pair[counter] > (this.#pairs.get(pair.id)?.[counter] ?? 0));
+    const [data] = increased('bytesReceived'), answered = increased('responsesReceived');
+    this.#pairs = new Map(pairs.map((pair) => [pair.id, pair]));
+    this.#dataPair = data?.id ?? this.#dataPair;
+    return Boolean(data) || answered.some(({id}) => !this.#peerKeepsItsPair || id === this.#dataPair);
   }
 
   /**

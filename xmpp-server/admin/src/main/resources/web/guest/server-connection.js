@@ -27,7 +27,7 @@ const EARLY_SILENCE_MILLIS = 500;
 
 export class ServerConnection {
   #events;
-  #monitor = new ConnectionMonitor();
+  #monitor = new ConnectionMonitor(true);
   #roundTrip;
   #deadline;
   #established = false;
