@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.turn.relay.RelayRefusal;
 
 final class RelayEventLoggerTest {

@@ -9,10 +9,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.log.LogRateLimiter;
+import org.trestle.base.log.RejectedRequestSummary;
+import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
-import org.trestle.turn.journal.LogRateLimiter;
-import org.trestle.turn.journal.RejectedRequestSummary;
-import org.trestle.turn.journal.RejectedRequestTracker;
 import org.trestle.xmpp.stream.LoginListener;
 
 /**

@@ -2,7 +2,7 @@ package org.trestle.operations.sessions;
 
 import java.time.Instant;
 import java.util.List;
-import org.trestle.turn.journal.RejectedRequestSummary;
+import org.trestle.base.log.RejectedRequestSummary;
 
 /** Logins that one node has refused for one cause. */
 public record RefusedLogins(String node, RejectedRequestSummary<LoginRefusalCause> line) {

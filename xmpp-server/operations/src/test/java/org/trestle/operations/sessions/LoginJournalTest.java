@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
-import org.trestle.turn.journal.RejectedRequestTracker;
+import org.trestle.base.log.RejectedRequestTracker;
 
 final class LoginJournalTest {
     private static final InetSocketAddress PEER = new InetSocketAddress("192.0.2.7", 40000);

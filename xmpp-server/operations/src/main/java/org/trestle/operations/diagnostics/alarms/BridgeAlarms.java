@@ -10,12 +10,12 @@ import java.util.function.Supplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.log.RejectedRequestSummary;
+import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.LoginRefusalCause;
-import org.trestle.turn.journal.RejectedRequestSummary;
-import org.trestle.turn.journal.RejectedRequestTracker;
 
 /** Raises an alarm for each call bridge or gateway that this node has recently refused and that is not connected to any node. */
 public final class BridgeAlarms implements AlarmTracker.Source {

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.trestle.admin.alarm.Alarm;
+import org.trestle.base.log.RejectedRequestSummary;
 import org.trestle.operations.sessions.LoginRefusalCause;
-import org.trestle.turn.journal.RejectedRequestSummary;
 
 /**
  * Raises alarms for repeatedly refused components that match no configured call bridge and are probably misconfigured.

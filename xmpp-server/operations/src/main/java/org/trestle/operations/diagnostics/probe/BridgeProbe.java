@@ -19,6 +19,7 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.address.IdnConverter;
+import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -27,7 +28,6 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.query.ClusterQuery;
-import org.trestle.turn.journal.RejectedRequestTracker;
 
 /**
  * Tests from every node the steps by which a call bridge connects. The test does not disconnect the real call bridge.

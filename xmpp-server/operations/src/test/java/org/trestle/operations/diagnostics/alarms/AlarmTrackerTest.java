@@ -21,6 +21,7 @@ import org.trestle.base.address.TransportAddress;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.turn.checks.RelayAlarms;
 import org.trestle.feature.turn.external.ExternalTurnAlarms;
 import org.trestle.feature.turn.external.ExternalTurnServer;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;

@@ -1,4 +1,4 @@
-package org.trestle.operations.diagnostics.alarms;
+package org.trestle.feature.turn.checks;
 
 import io.netty.util.NetUtil;
 import java.net.Inet6Address;
@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
-import org.trestle.turn.journal.RejectedRequestSummary;
+import org.trestle.base.log.RejectedRequestSummary;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.RelayRefusal;
 

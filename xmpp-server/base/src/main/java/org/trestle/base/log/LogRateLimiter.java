@@ -1,4 +1,4 @@
-package org.trestle.turn.journal;
+package org.trestle.base.log;
 
 /** Limits the number of log lines per second and counts the suppressed lines. Not thread-safe. */
 public final class LogRateLimiter {

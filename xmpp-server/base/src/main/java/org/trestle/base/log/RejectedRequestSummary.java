@@ -1,4 +1,4 @@
-package org.trestle.turn.journal;
+package org.trestle.base.log;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
