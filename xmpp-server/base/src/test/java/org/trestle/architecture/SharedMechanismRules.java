@@ -22,8 +22,6 @@ final class SharedMechanismRules {
     static final ArchRule BOUNDED_MAPS = noClasses()
             .that()
             .doNotBelongToAnyOf(BoundedMap.class)
-            .and()
-            .resideOutsideOfPackage("org.trestle.turn..") // The relay's maps keep counts of what they evict.
             .should()
             .beAssignableTo(LinkedHashMap.class)
             .orShould()

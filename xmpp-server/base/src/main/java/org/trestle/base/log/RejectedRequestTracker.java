@@ -5,12 +5,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.text.TerminalEscaper;
 
 /**
@@ -43,7 +43,7 @@ public final class RejectedRequestTracker<C> {
     private final Function<C, String> causeLabel;
     private final String command;
     private final Object lock = new Object();
-    private final Map<Key<C>, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+    private final BoundedMap<Key<C>, Entry<C>> entries = BoundedMap.lru(MAX_ENTRIES);
     private final Map<Source<C>, Integer> users = new HashMap<>();
     private final LogRateLimiter rate = new LogRateLimiter(MAX_LINES_PER_SECOND);
 
@@ -57,7 +57,9 @@ public final class RejectedRequestTracker<C> {
      */
     private record Key<C>(Source<C> source, String user) {}
 
-    private static final class Entry {
+    private static final class Entry<C> {
+        private final Key<C> key;
+
         private final long first;
         private long last;
         private long count;
@@ -66,7 +68,9 @@ public final class RejectedRequestTracker<C> {
         private @Nullable String username;
         private String detail = "";
 
-        Entry(long first) {
+        Entry(Key<C> key, long first) {
+            this.key = key;
+
             this.first = first;
         }
     }
@@ -86,8 +90,8 @@ public final class RejectedRequestTracker<C> {
     public @Nullable String add(C cause, String address, @Nullable String username, String detail) {
         long now = clock.getAsLong();
         synchronized (lock) {
-            Entry entry = entry(new Source<>(cause, address), username == null ? "" : user(username), now);
-            evictEldest();
+            Entry<C> entry = entry(new Source<>(cause, address), username == null ? "" : user(username), now);
+
             entry.last = now;
             entry.count++;
             entry.username = username == null ? null : TerminalEscaper.quoted(username, MAX_NAME_LENGTH);
@@ -113,8 +117,8 @@ public final class RejectedRequestTracker<C> {
         }
     }
 
-    private Entry entry(Source<C> source, String user, long now) {
-        Entry known = entries.get(new Key<>(source, user));
+    private Entry<C> entry(Source<C> source, String user, long now) {
+        Entry<C> known = entries.get(new Key<>(source, user));
         if (known != null) {
             return known;
         }
@@ -122,7 +126,10 @@ public final class RejectedRequestTracker<C> {
         if (own) {
             users.merge(source, 1, Integer::sum);
         }
-        return entries.computeIfAbsent(new Key<>(source, own ? user : ""), key -> new Entry(now));
+        return entries.computeIfAbsent(new Key<>(source, own ? user : ""), key -> {
+            release(entries.nextEviction());
+            return new Entry<>(key, now);
+        });
     }
 
     /** Removes the expiry from a time-limited username, so that all credentials of one user share an entry. */
@@ -132,7 +139,7 @@ public final class RejectedRequestTracker<C> {
         return TerminalEscaper.quoted(timed ? username.substring(colon + 1) : username, MAX_NAME_LENGTH);
     }
 
-    private String line(C cause, String address, Entry entry) {
+    private String line(C cause, String address, Entry<C> entry) {
         long more = entry.count - entry.countWhenLogged - 1;
         long others = rate.suppressed();
         return "client=" + address + (entry.username == null ? "" : " user=" + entry.username) + " cause="
@@ -141,14 +148,10 @@ public final class RejectedRequestTracker<C> {
                 + (others > 0 ? " (" + others + " others were not logged, \"" + command + "\" counts them)" : "");
     }
 
-    private void evictEldest() {
-        if (entries.size() > MAX_ENTRIES) {
-            var eldest = entries.entrySet().iterator();
-            Key<C> evictedKey = eldest.next().getKey();
-            eldest.remove();
-            if (!evictedKey.user().isEmpty()) {
-                users.computeIfPresent(evictedKey.source(), (source, count) -> count == 1 ? null : count - 1);
-            }
+    /** Frees the place that an evicted entry had among the users of its address. */
+    private void release(@Nullable Entry<C> evicted) {
+        if (evicted != null && !evicted.key.user().isEmpty()) {
+            users.computeIfPresent(evicted.key.source(), (source, count) -> count == 1 ? null : count - 1);
         }
     }
 
