@@ -150,9 +150,10 @@ public final class Results {
         return List.copyOf(servers.keySet());
     }
 
-    /** Returns a server's name and version. */
+    /** Returns a server's name, followed by its version unless the name already ends with it. */
     String heading(String server) {
-        return (server + " " + servers.getOrDefault(server, "")).strip();
+        String version = servers.getOrDefault(server, "");
+        return server.endsWith(" " + version) ? server : (server + " " + version).strip();
     }
 
     Map<String, String> versions() {

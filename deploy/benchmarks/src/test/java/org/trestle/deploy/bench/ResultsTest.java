@@ -30,6 +30,16 @@ final class ResultsTest {
     }
 
     @Test
+    void aHeadingNamesTheVersionOnce() {
+        results.addServer("a", "1.0");
+        results.addServer("a 0.9", "0.9");
+        results.addServer("b", "");
+        assertEquals("a 1.0", results.heading("a"));
+        assertEquals("a 0.9", results.heading("a 0.9"));
+        assertEquals("b", results.heading("b"));
+    }
+
+    @Test
     void theMedianOfAnOddNumberIsInTheMiddle() {
         assertEquals(7, median(row(List.of(), 7)));
         assertEquals(8, median(row(List.of(), 9, 8)), "7, 8, 9");

@@ -142,8 +142,9 @@ public final class PublishedBench {
                 ? Map.of()
                 : Map.of(baselineName, Path.of(baseline).toAbsolutePath());
         if (workload == PublishedWorkload.RELAY) {
+            BenchmarkArguments relay = new BenchmarkArguments(options);
             return TurnBench.measureSinglePackets(
-                    distribution, releases, scratch, new BenchmarkArguments(options).number("--seconds", 1, 1));
+                    distribution, releases, scratch, relay.number("--seconds", 1, 1), relay.number("--samples", 1, 1));
         }
         if (workload == PublishedWorkload.REGRESSIONS) {
             return measureRegressions(releases, new BenchmarkArguments(options));
@@ -166,7 +167,7 @@ public final class PublishedBench {
                 new RoomMessageWorkload(warmUp, seconds),
                 new EdgeCostWorkload(scratch, warmUp, seconds),
                 new ReconnectStormWorkload(FAILOVER_SESSIONS, false));
-        Results results = new BenchmarkRunner(System.out).run(servers, workloads, 1);
+        Results results = new BenchmarkRunner(System.out).run(servers, workloads, options.number("--samples", 1, 1));
         results.note("warm-up", warmUp);
         results.note("seconds", seconds);
         return results;

@@ -43,13 +43,13 @@ enum PublishedWorkload {
             new Headline(ResultUnits.ARRIVAL, "An office arrives: CPU per user", "ms")),
     REGRESSIONS(
             "Large rooms, the edge and failover time",
-            "--warm-up 15 --seconds 6",
+            "--warm-up 15 --seconds 6 --samples 3",
             "The workloads run one after another on the same three nodes, with archives. The first two cover {seconds} s, after a"
                     + " warm-up of {warm-up} s."),
     /** This workload is the last one, because it pins the load generator to some of the cores. */
     RELAY(
             "Relay",
-            "--seconds 4",
+            "--seconds 4 --samples 5",
             "One TURN relay on one core forwards UDP packets of 160 bytes for {seconds} s after a warm-up.",
             new Headline(ResultUnits.RELAY, "Relay: CPU per packet", "µs"));
 

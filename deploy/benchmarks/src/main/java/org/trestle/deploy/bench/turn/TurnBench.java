@@ -107,11 +107,11 @@ public final class TurnBench {
         BenchmarkRunner.write(directory, NAME, TITLE, preface, results);
     }
 
-    /** Measures single UDP packets once, on Trestle, on its earlier releases by name, and on the installed coturn. */
-    public static Results measureSinglePackets(Path distribution, Map<String, Path> releases, Path scratch, int seconds)
-            throws IOException {
-        List<String> options =
-                List.of("--rounds", "1", "--seconds", Integer.toString(seconds), "--only", SINGLE_PACKETS);
+    /** Measures single UDP packets on Trestle, on its earlier releases by name, and on the installed coturn. */
+    public static Results measureSinglePackets(
+            Path distribution, Map<String, Path> releases, Path scratch, int seconds, int rounds) throws IOException {
+        List<String> options = List.of(
+                "--rounds", Integer.toString(rounds), "--seconds", Integer.toString(seconds), "--only", SINGLE_PACKETS);
         Options parsed = new Options(options);
         parsed.releases.putAll(releases);
         return measured(distribution, scratch, parsed);
