@@ -1,5 +1,6 @@
 package org.trestle.deploy.edge;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,6 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** Forwards TCP connections, and records the first bytes that each client sends. */
 final class TcpTap implements AutoCloseable {
     private final ServerSocket listener;
+    private final Thread acceptor;
     private final InetSocketAddress target;
     private final int recordedBytes;
     private final List<byte[]> recorded = new CopyOnWriteArrayList<>();
@@ -21,7 +23,7 @@ final class TcpTap implements AutoCloseable {
         this.listener = new ServerSocket(target.getPort(), 50, InetAddress.getByName(address));
         this.target = target;
         this.recordedBytes = recordedBytes;
-        inBackground(() -> {
+        this.acceptor = inBackground(() -> {
             while (true) {
                 Socket client = listener.accept();
                 inBackground(() -> forward(client));
@@ -54,7 +56,7 @@ final class TcpTap implements AutoCloseable {
         void run() throws IOException;
     }
 
-    static void inBackground(SocketTask task) {
+    static Thread inBackground(SocketTask task) {
         Thread thread = new Thread(() -> {
             try {
                 task.run();
@@ -64,11 +66,14 @@ final class TcpTap implements AutoCloseable {
         });
         thread.setDaemon(true);
         thread.start();
+        return thread;
     }
 
     @Override
     public void close() throws IOException {
         listener.close();
+        // The port stays in use until the blocked call of accept has returned.
+        Uninterruptibles.joinUninterruptibly(acceptor);
         for (Socket socket : sockets) {
             socket.close();
         }

@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 /** A syslog server that receives octet-counted lines (RFC 6587 section 3.4.1) over TCP or TLS. */
 final class SyslogServer implements AutoCloseable {
     private final ServerSocket listener;
+    private final Thread thread;
     final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private volatile @Nullable Socket connection;
 
     SyslogServer(ServerSocket listener) {
         this.listener = listener;
-        Thread thread = new Thread(this::serve, "syslog-server");
+        thread = new Thread(this::serve, "syslog-server");
         thread.setDaemon(true);
         thread.start();
     }
@@ -36,7 +37,7 @@ final class SyslogServer implements AutoCloseable {
             try (Socket socket = listener.accept()) {
                 connection = socket;
                 DataInputStream in = new DataInputStream(socket.getInputStream());
-                while (true) {
+                while (!listener.isClosed()) {
                     int length = 0;
                     for (int next = in.readUnsignedByte(); next != ' '; next = in.readUnsignedByte()) {
                         length = 10 * length + Character.digit(next, 10);
@@ -52,11 +53,12 @@ final class SyslogServer implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() throws IOException, InterruptedException {
         listener.close();
         Socket open = connection;
         if (open != null) {
             open.close();
         }
+        thread.join(); // The port stays in use until the blocked call of accept has returned.
     }
 }
