@@ -180,7 +180,8 @@
         </configuration>
         <executions>
           <!-- Chromium aborts its requests when an address of its host changes, as happens when a test attaches a network of
-               namespaces. Media also stalls on a busy host. The tests with a browser therefore run apart from the others. -->
+               namespaces. Media also stalls on a busy host. The tests with a browser therefore run apart from the others,
+               and so do those with the tag "alone", which need all cores. -->
           <execution>
             <id>browser</id>
             <goals>
@@ -188,7 +189,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>browser &amp; (${test.tags})</groups>
+              <groups>(browser | alone) &amp; (${test.tags})</groups>
               <excludedGroups>${it.excludedGroups}</excludedGroups>
               <!-- Several browsers starve each other on two cores, and take longer than one after another. -->
               <forkCount>1</forkCount>
@@ -202,7 +203,7 @@
             </goals>
             <configuration>
               <groups>${test.tags}</groups>
-              <excludedGroups>browser,${it.excludedGroups}</excludedGroups>
+              <excludedGroups>browser,alone,${it.excludedGroups}</excludedGroups>
               <!-- SharedClusterIT runs these classes on one cluster. -Dit.test still selects each of them. -->
               <excludes>
                 <exclude>**/ComplianceIT.java</exclude>

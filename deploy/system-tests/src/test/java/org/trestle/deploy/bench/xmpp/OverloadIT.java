@@ -17,6 +17,7 @@ import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 /** A short form of {@code deploy/bench overload}. It checks safety only, because rates depend on the machine. */
 @Timeout(300)
 @Tag("extended")
+@Tag("alone") // Next to another test, the generator lacks the CPU time to overload the node.
 final class OverloadIT {
     @TempDir
     Path scratch;
