@@ -2,6 +2,7 @@ package org.trestle.deploy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -42,6 +43,13 @@ final class PodScriptTest {
         assertEquals(List.of(), removals(3, true));
     }
 
+    /** The DNS would cache the negative answer, and give it to a pod that is scaled away soon afterwards. */
+    @Test
+    void doesNotLookUpAnOutdatedSizeWhileTheNewMembersAreUp() throws Exception {
+        assertEquals(List.of(), removals(4, true));
+        assertFalse(Files.exists(folder.resolve("lookups")));
+    }
+
     /**
      * Runs the first of three listed pods. A fourth member appears after 30 s.
      *
@@ -53,7 +61,7 @@ final class PodScriptTest {
         Files.writeString(folder.resolve("seconds"), "0\n");
         Files.writeString(folder.resolve("removals"), "");
         program("trestle", "exit 0");
-        program("getent", "[ \"$2\" = calls-size-" + size + ".default.svc ]");
+        program("getent", "echo \"$2\" >>lookups; [ \"$2\" = calls-size-" + size + ".default.svc ]");
         program("sleep", "read -r now <seconds; echo $((now + $1)) >seconds; [ \"$now\" -lt 120 ]");
         program("xmpp", """
                 read -r now <seconds
