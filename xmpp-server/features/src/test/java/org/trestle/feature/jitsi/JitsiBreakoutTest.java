@@ -126,6 +126,7 @@ final class JitsiBreakoutTest {
         leaves(alice, ROOM);
         enter(alice, room, nick(alice));
         assertEquals("moderator", item(present(alice, room + "/" + nick(alice)), "role"), "as in the meeting");
+        meet.cluster.settle(); // The update about the lost participant may still be on its way.
         bob.drained();
         Map<?, ?> now = rooms(bob);
         assertEquals(Map.of(), ((Map<?, ?>) now.get("standup")).get("participants"));
