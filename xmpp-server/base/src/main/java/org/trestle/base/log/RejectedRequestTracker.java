@@ -59,7 +59,6 @@ public final class RejectedRequestTracker<C> {
 
     private static final class Entry<C> {
         private final Key<C> key;
-
         private final long first;
         private long last;
         private long count;
@@ -70,7 +69,6 @@ public final class RejectedRequestTracker<C> {
 
         Entry(Key<C> key, long first) {
             this.key = key;
-
             this.first = first;
         }
     }
@@ -91,7 +89,6 @@ public final class RejectedRequestTracker<C> {
         long now = clock.getAsLong();
         synchronized (lock) {
             Entry<C> entry = entry(new Source<>(cause, address), username == null ? "" : user(username), now);
-
             entry.last = now;
             entry.count++;
             entry.username = username == null ? null : TerminalEscaper.quoted(username, MAX_NAME_LENGTH);
