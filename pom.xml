@@ -972,6 +972,9 @@
     <!-- Records the coverage of the tests within one process in target/jacoco.exec; deploy/coverage prints it. -->
     <profile>
       <id>coverage</id>
+      <properties>
+        <test.tags>!(system | browser | release | kubernetes)</test.tags>
+      </properties>
       <build>
         <plugins>
           <plugin>
