@@ -95,7 +95,13 @@ final class OneWayMessagesTest {
         Duration limit = Duration.ofSeconds(Mesh.SECONDS);
         assertEquals(1, await(a.logPlane().request(B, "where", new byte[0], limit))[0]);
 
-        threadsOfB.log().submit(() -> disk.await(Mesh.SECONDS, TimeUnit.SECONDS));
+        // A loop reads its sockets before it runs its tasks, so the request must follow the start of the stall.
+        CompletableFuture<Void> stalled = new CompletableFuture<>();
+        threadsOfB.log().submit(() -> {
+            stalled.complete(null);
+            return disk.await(Mesh.SECONDS, TimeUnit.SECONDS);
+        });
+        await(stalled);
         CompletableFuture<byte[]> entry =
                 a.logPlane().request(B, "where", new byte[0], limit).toCompletableFuture();
         assertEquals(0, await(a.control().request(B, "where", new byte[0], limit))[0]);
