@@ -39,6 +39,12 @@ public interface Cluster {
      */
     int LEVEL_CONNECTORS_AND_GRANTS = 7;
 
+    /**
+     * The first feature level (cluster protocol version) at which all members commit a change only if what it has read
+     * still holds. The other frames and row encodings of release 1.2.0 depend on it too.
+     */
+    int LEVEL_READ_CONDITIONS = 8;
+
     NodeId self();
 
     Tables tables();
