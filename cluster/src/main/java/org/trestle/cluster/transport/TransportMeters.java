@@ -34,6 +34,14 @@ final class TransportMeters {
         // exist before.
         registry.counter("cluster.transport.guests", "outcome", "answered");
         registry.counter("cluster.transport.guests", "outcome", "refused");
+        for (PeerException.Kind kind : PeerException.Kind.values()) {
+            registry.counter("cluster.transport.requests.failed", "kind", kind.name());
+        }
+        for (Reason reason : Reason.values()) {
+            boolean isDrop = reason == Reason.NO_LINK || reason == Reason.QUEUE_FULL;
+            registry.counter(
+                    isDrop ? "cluster.transport.tells.dropped" : "cluster.transport.rejected", "reason", reason.name());
+        }
         sentBytes = registry.counter("cluster.transport.sent.bytes");
         requests = registry.counter("cluster.transport.requests");
         messagesSent = registry.counter("cluster.transport.tells");
