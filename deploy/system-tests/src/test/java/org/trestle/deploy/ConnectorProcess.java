@@ -20,12 +20,22 @@ final class ConnectorProcess implements AutoCloseable {
 
     /** @param bridges the call bridges that may connect */
     ConnectorProcess(NodeProcess node, String name, String... bridges) throws IOException {
-        directory = Files.createDirectory(node.directory().resolveSibling(name));
+        this(initialize(node, name, bridges));
+    }
+
+    /** @param directory a directory that already contains {@code connector.conf} */
+    ConnectorProcess(Path directory) throws IOException {
+        this.directory = directory;
         componentPort = Ports.free(2, List.of("127.0.0.1"));
+        configure("component-port = " + componentPort + ", client-port = " + clientPort());
+    }
+
+    private static Path initialize(NodeProcess node, String name, String... bridges) throws IOException {
+        Path directory = Files.createDirectory(node.directory().resolveSibling(name));
         node.command(Stream.concat(Stream.of("connector", "init"), Stream.of(bridges))
                 .toArray(String[]::new));
-        Files.move(node.directory().resolve("connector.conf"), config());
-        configure("component-port = " + componentPort + ", client-port = " + clientPort());
+        Files.move(node.directory().resolve("connector.conf"), directory.resolve("connector.conf"));
+        return directory;
     }
 
     /** Adds options to the section {@code trestle.connector}, from the next start. */

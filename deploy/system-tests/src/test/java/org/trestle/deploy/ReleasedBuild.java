@@ -19,9 +19,10 @@ enum ReleasedBuild {
     V0_1_0("b93d099"),
     V0_2_0("f69d8dc0"),
     V0_3_0("69846306"),
-    V1_0_0("6b32529a");
+    V1_0_0("6b32529a"),
+    V1_1_0("a3c45704");
 
-    static final ReleasedBuild LAST = V1_0_0;
+    static final ReleasedBuild LAST = V1_1_0;
 
     private final String commit;
 
@@ -35,7 +36,8 @@ enum ReleasedBuild {
 
     /** Returns how {@code xmpp cluster status} shows the version of such a node. */
     String reportedVersion() {
-        return this == V1_0_0 ? "1.0.0 (commit " + commit + ")" : "not reported";
+        String version = name().substring(1).replace('_', '.');
+        return compareTo(V1_0_0) < 0 ? "not reported" : version + " (commit " + commit + ")";
     }
 
     /** Returns whether the commit is available. A shallow checkout may lack it. */

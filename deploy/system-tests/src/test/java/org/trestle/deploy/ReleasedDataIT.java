@@ -45,7 +45,7 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    /** Shortly before the invitation in the data of feature level 6 expires. */
+    /** Shortly before the invitations in the data of feature levels 6 and 7 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
     private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
@@ -176,13 +176,12 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void featureLevelSix() throws Exception {
         open("data-6b32529a.tar.gz");
         ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
         for (NodeProcess node : nodes) {
             content.assertCompleteOn(node, secret("bob@"));
-            hasTheGroupsAndPoliciesOfLevelSix(node);
+            hasTheSettingsOfLevelSix(node);
         }
         // Only the data directories have the invitation, because backups omit open links.
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
@@ -192,11 +191,10 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void theBackupOfFeatureLevelSixIsRestored() throws Exception {
         NodeProcess node = restore("data-6b32529a.tar.gz");
         new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
-        hasTheGroupsAndPoliciesOfLevelSix(node);
+        hasTheSettingsOfLevelSix(node);
     }
 
     @Test
@@ -223,7 +221,85 @@ final class ReleasedDataIT {
                 "--max-days 14");
     }
 
-    private void hasTheGroupsAndPoliciesOfLevelSix(NodeProcess node) throws Exception {
+    @Test
+    @Tag("selection")
+    void featureLevelSeven() throws Exception {
+        open("data-a3c45704.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelSeven(node);
+        }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "a5e6b76bf0ed", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "a3c45704");
+        try (ConnectorProcess connector = new ConnectorProcess(directory)) {
+            connector.start();
+            TestComponent.connect(
+                            new InetSocketAddress("127.0.0.1", connector.componentPort()),
+                            "cb2.trestle.test",
+                            secret("cb2."))
+                    .close();
+        }
+    }
+
+    @Test
+    @Tag("selection")
+    void theBackupOfFeatureLevelSevenIsRestored() throws Exception {
+        NodeProcess node = restore("data-a3c45704.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelSeven(node);
+    }
+
+    @Test
+    void theCallRecordsOfFeatureLevelSeven() throws Exception {
+        unpack("calls-a3c45704.tar.gz");
+        NodeProcess node = new NodeProcess(directory.resolve("node1"), "node1", "127.0.0.1", BASE, List.of());
+        nodes.add(node);
+        node.start();
+        node.awaitConsole();
+        String call = "18f19d6d-7b4d-3eca-ab85-44cdc6dad014";
+        assertOutputContains(
+                node,
+                "call history list --json",
+                call,
+                "Planung Süd",
+                "\"started\":\"2026-12-30T02:09:36Z\"",
+                "\"durationSeconds\":5",
+                "\"peakParticipants\":2");
+        assertOutputContains(
+                node,
+                "call history participants " + call + " --json",
+                "Zoë & Co",
+                "guest633676084969@trestle.example",
+                "\"left\":\"2026-12-30T02:09:40Z\"",
+                "Inès",
+                "ines@trestle.example",
+                "\"reason\":\"left\"");
+    }
+
+    private void hasTheSettingsOfLevelSix(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "-Eso3q7O05If8lJ2ZMz0cw", "1deXZXwxI6VAiKj5Ab1");
+    }
+
+    private void hasTheSettingsOfLevelSeven(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "lkrxOvAuPhvSWiyq8b0Hzw", "WxHF7zDrtjbC9jSoAb1");
+        assertOutputContains(node, "xmpp group show Everybody", "admin@", "alice@", "bob@", "carol@");
+        assertOutputContains(node, "xmpp room show helpdesk@conference.trestle.test", "Hilfe-Süd", "persistent");
+        assertOutputContains(node, "xmpp reach list", "guests may reach helpdesk@conference.trestle.test");
+        assertOutputContains(node, "call history status", ": 77", "127.0.0.1");
+        assertOutputContains(node, "api status", "cisco");
+        assertOutputContains(
+                node,
+                "space show 9009",
+                "bob@trestle.test",
+                "Users skip waiting : true",
+                "/join/9009?secret=bkscxK_NYo6ZZ9RLCbM7MQ");
+    }
+
+    private void hasTheGroupsAndPolicies(NodeProcess node, String spaceSecret, String componentSecret)
+            throws Exception {
         assertOutputContains(
                 node,
                 "xmpp group show Sales",
@@ -236,11 +312,11 @@ final class ReleasedDataIT {
         assertOutputContains(node, "xmpp spam strangers --json", "\"allowed\":\"local\"");
         assertOutputContains(node, "xmpp room creators --json", "\"allowed\":\"accounts\"");
         assertOutputContains(node, "xmpp room defaults", ": 17");
-        assertOutputContains(node, "space show 8008", "Sales", "/join/8008?secret=-Eso3q7O05If8lJ2ZMz0cw");
+        assertOutputContains(node, "space show 8008", "Sales", "/join/8008?secret=" + spaceSecret);
         TestComponent.connect(
                         new InetSocketAddress(node.address(), node.componentPort()),
                         "sms.trestle.test",
-                        "1deXZXwxI6VAiKj5Ab1")
+                        componentSecret)
                 .close();
         try (AccountReader alice = new AccountReader(node, "alice", secret("alice@"))) {
             assertContains(alice.ask("get", "", "<query xmlns='jabber:iq:roster'/>"), "<group>Sales</group>");

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The stored data that {@code data-69846306.tar.gz}, {@code data-6b32529a.tar.gz} and their backups have in common, as
+ * The stored data that the released data directories of feature levels 5 to 7 and their backups have in common, as
  * users and operators see it.
  */
 final class ReleasedStoreContent {

@@ -60,6 +60,12 @@ final class UpgradeIT {
 
     @Test
     @Tag("extended")
+    void rollingUpgradeFrom100LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
+        rollingUpgradeLosesNothing(ReleasedBuild.V1_0_0);
+    }
+
+    @Test
+    @Tag("extended")
     void rollingUpgradeFrom030LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
         rollingUpgradeLosesNothing(ReleasedBuild.V0_3_0);
     }
