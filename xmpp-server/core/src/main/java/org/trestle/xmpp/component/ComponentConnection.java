@@ -37,7 +37,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private final DomainJid server;
     private final Components components;
     private final PendingSocketWriteQueue unwritten = new PendingSocketWriteQueue(memory());
-    private final DuplicateFilter duplicateFilter = new DuplicateFilter(true);
+    private final DuplicateFilter duplicateFilter = new DuplicateFilter();
     private final ComponentStanzaAckCounter sequence;
     private final SenderStanzaSequencer order =
             new SenderStanzaSequencer(context().router().paths(), loop(), SenderStanzaSequencer.Scope.RECIPIENT);

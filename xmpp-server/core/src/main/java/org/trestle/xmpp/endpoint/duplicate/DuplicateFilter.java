@@ -2,129 +2,173 @@ package org.trestle.xmpp.endpoint.duplicate;
 
 import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import org.trestle.base.budget.BoundedMap;
+import java.util.stream.LongStream;
 import org.trestle.protocol.stanza.StanzaCodec;
 
 /**
  * Detects duplicate stanzas for one recipient by their senders' sequence numbers. After a node fails, its in-flight
- * stanzas are resent by senders that cannot know whether they had arrived. Sequence numbers wrap around, so they are
- * compared by subtraction.
+ * stanzas are resent by senders that cannot know whether they had arrived.
+ *
+ * <p>The filter records the numbers that have arrived, and infers nothing from their order, so it does not mistake a late
+ * stanza for a duplicate. Its memory is limited, but it knows which numbers of a sender it {@linkplain #hasForgotten has
+ * forgotten}.
  */
 public final class DuplicateFilter {
     /** The number of senders that are tracked. The least recently used one is evicted. */
-    private static final int MAX_SENDERS = 1_000;
-    /**
-     * The size of the sliding window: the filter records, for this many sequence numbers below a sender's highest one,
-     * whether each was received.
-     */
-    private static final int WINDOW = Long.SIZE;
+    static final int MAX_SENDERS = 1_000;
 
-    /**
-     * The heap, in bytes, that the filter uses for one sender: the sender's name, the bitmap of received sequence
-     * numbers and the map entry.
-     */
-    private static final int SENDER_BYTES = 144;
+    /** The heap that all senders' numbers may take before the older ones are forgotten. */
+    static final int MAX_NUMBER_BYTES = 512 << 10;
 
-    private static final class Window {
-        int last;
-        /**
-         * A bitmap of the recently received sequence numbers below the highest one, {@code last}. Bit i is set if the
-         * number {@code last - 1 - i} was received.
-         */
-        long receivedBits;
-    }
+    /** The heap that one sender takes besides its numbers: its name, the map entry and the object headers. */
+    private static final int SENDER_BYTES = 160;
 
-    private final Map<String, Window> bySender = BoundedMap.lru(MAX_SENDERS);
+    // The encoding is a list of entries, each with a text, an int and a long. Release 1.1 knows only the entry with a
+    // sender's name, its highest number and a bitmap of the 64 numbers below. Entries without a name precede it, and
+    // have
+    // one of these types as their int. That release keeps and passes on only the last of them, which is END.
+    private static final int END = 0;
+    private static final int BLOCK = 1;
+    private static final int FORGOTTEN_RANGE = 2;
+    private static final int PRESUMED_RANGE = 3;
 
-    private final boolean olderIsNew;
+    private final Map<String, ReceivedNumbers> bySender = new LinkedHashMap<>(4, 0.75f, true);
+    private long numberBytes;
 
-    /** Creates a filter that treats a sequence number as a duplicate if it is too old for the sliding window. */
-    public DuplicateFilter() {
-        this(false);
-    }
-
-    /**
-     * @param olderIsNew whether a sequence number that is too old for the sliding window is treated as new rather than
-     *     as a duplicate
-     */
-    public DuplicateFilter(boolean olderIsNew) {
-        this.olderIsNew = olderIsNew;
-    }
-
-    /** Records a sequence number and returns whether it was seen for the first time. */
+    /** Records a sequence number, and returns false if it is known to be a duplicate. */
     public boolean isNew(String sender, int number) {
-        Window window = bySender.get(sender);
-        if (window == null) {
-            window = new Window();
-            window.last = number;
-            bySender.put(sender, window);
-            return true;
-        }
-        int ahead = number - window.last;
-        if (ahead > 0) {
-            window.receivedBits =
-                    ahead > WINDOW ? 0 : (ahead == WINDOW ? 0 : window.receivedBits << ahead) | (1L << (ahead - 1));
-            window.last = number;
-            return true;
-        }
-        if (ahead == 0) {
+        ReceivedNumbers numbers = bySender.get(sender);
+        if (numbers == null) {
+            numbers = new ReceivedNumbers();
+            put(sender, numbers);
+        } else if (numbers.presumesReceived() && numbers.hasForgotten(number)) {
             return false;
         }
-        if (-ahead > WINDOW) {
-            // Errors come from different recipients, so they are in no particular order.
-            return olderIsNew || StanzaOrigin.isOfRefusal(sender);
+        numberBytes -= numbers.footprint();
+        boolean isNew = numbers.add(number);
+        numberBytes += numbers.footprint();
+        if (numberBytes > MAX_NUMBER_BYTES) {
+            shrink();
         }
-        long bit = 1L << (-ahead - 1);
-        boolean isNew = (window.receivedBits & bit) == 0;
-        window.receivedBits |= bit;
         return isNew;
     }
 
-    /**
-     * Returns whether a sequence number is known to have been received, without recording it. Unlike {@link #isNew}, this
-     * never mistakes a late stanza for a duplicate, because a number that is too old for the sliding window is unknown.
-     */
+    /** Returns whether a sequence number is known to have been received, without recording it. */
     public boolean contains(String sender, int number) {
-        Window window = bySender.get(sender);
-        if (window == null) {
-            return false;
-        }
-        int behind = window.last - number;
-        return behind == 0 || (behind > 0 && behind <= WINDOW && (window.receivedBits & (1L << (behind - 1))) != 0);
+        ReceivedNumbers numbers = bySender.get(sender);
+        return numbers != null && numbers.contains(number);
+    }
+
+    /** Returns whether a sequence number is so old that {@link #isNew} would accept it even if it were a duplicate. */
+    public boolean hasForgotten(String sender, int number) {
+        ReceivedNumbers numbers = bySender.get(sender);
+        return numbers != null && !numbers.presumesReceived() && numbers.hasForgotten(number);
     }
 
     /** Returns an estimate of the heap that the filter holds, in bytes. */
     public long footprint() {
-        return (long) bySender.size() * SENDER_BYTES;
+        return (long) bySender.size() * SENDER_BYTES + numberBytes;
     }
 
-    /** Reduces the filter to the given number of senders, by discarding those that were least recently used. */
+    /** Frees memory by forgetting the older numbers, and all but the most recently used senders. */
     public void trim(int senders) {
-        Iterator<String> oldestFirst = bySender.keySet().iterator();
+        evictBeyond(senders);
+        shrink();
+    }
+
+    private void put(String sender, ReceivedNumbers numbers) {
+        bySender.put(sender, numbers);
+        numberBytes += numbers.footprint();
+        evictBeyond(MAX_SENDERS);
+    }
+
+    private void evictBeyond(int senders) {
+        Iterator<ReceivedNumbers> oldestFirst = bySender.values().iterator();
         while (bySender.size() > senders) {
-            oldestFirst.next();
+            numberBytes -= oldestFirst.next().footprint();
             oldestFirst.remove();
         }
     }
 
+    private void shrink() {
+        numberBytes = 0;
+        for (ReceivedNumbers numbers : bySender.values()) {
+            numbers.shrink();
+            numberBytes += numbers.footprint();
+        }
+    }
+
     public void write(ByteBuf out) {
-        StanzaCodec.number(out, bySender.size());
-        bySender.forEach((sender, window) -> {
-            StanzaCodec.text(out, sender);
-            out.writeInt(window.last).writeLong(window.receivedBits);
+        long entries = bySender.values().stream()
+                .mapToLong(numbers -> numbers.blockCount() + 2L)
+                .sum();
+        if (entries == 0) {
+            StanzaCodec.number(out, 0);
+            return;
+        }
+        StanzaCodec.number(out, entries + 1);
+        bySender.forEach((sender, numbers) -> {
+            for (int i = 0; i < numbers.blockCount(); i++) {
+                writeEntry(out, "", BLOCK, numbers.block(i));
+            }
+            writeEntry(
+                    out, "", numbers.presumesReceived() ? PRESUMED_RANGE : FORGOTTEN_RANGE, numbers.forgottenRange());
+            writeEntry(out, sender, numbers.highest(), windowOf(numbers));
         });
+        writeEntry(out, "", END, 0);
+    }
+
+    private static void writeEntry(ByteBuf out, String sender, int first, long second) {
+        StanzaCodec.text(out, sender);
+        out.writeInt(first).writeLong(second);
     }
 
     public static DuplicateFilter read(ByteBuf in) {
         DuplicateFilter filter = new DuplicateFilter();
+        LongStream.Builder blocks = LongStream.builder();
+        ReceivedNumbers exact = null;
         for (long count = StanzaCodec.number(in); count > 0; count--) {
             String sender = StanzaCodec.text(in);
-            Window window = new Window();
-            window.last = in.readInt();
-            window.receivedBits = in.readLong();
-            filter.bySender.put(sender, window);
+            int first = in.readInt();
+            long second = in.readLong();
+            if (!sender.isEmpty() || exact != null) {
+                filter.put(sender, exact == null ? fromWindow(sender, first, second) : exact);
+                exact = null;
+            } else if (first == BLOCK) {
+                blocks.add(second);
+            } else if (first == FORGOTTEN_RANGE || first == PRESUMED_RANGE) {
+                exact = ReceivedNumbers.of(blocks.build().toArray(), second, first == PRESUMED_RANGE);
+                blocks = LongStream.builder();
+            }
         }
         return filter;
+    }
+
+    private static long windowOf(ReceivedNumbers numbers) {
+        int highest = numbers.highest();
+        long window = 0;
+        for (int i = 0; i < Long.SIZE; i++) {
+            window |= numbers.contains(highest - 1 - i) ? 1L << i : 0;
+        }
+        return window;
+    }
+
+    /**
+     * Converts the state of release 1.1. The stanzas below its window count as received, as they do in that release,
+     * because a rolling upgrade makes senders resend them. Errors are exempt, because they arrive in any order.
+     */
+    private static ReceivedNumbers fromWindow(String sender, int highest, long window) {
+        ReceivedNumbers numbers = StanzaOrigin.isOfRefusal(sender)
+                ? new ReceivedNumbers()
+                : ReceivedNumbers.presumingAllBefore(highest - Long.SIZE);
+        numbers.add(highest);
+        for (int i = 0; i < Long.SIZE; i++) {
+            if ((window >>> i & 1) != 0) {
+                numbers.add(highest - 1 - i);
+            }
+        }
+        return numbers;
     }
 }

@@ -7,13 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.trestle.protocol.stanza.StanzaCodec;
 
 final class DuplicateFilterTest {
 
-    /** Numbers may arrive in any order within the window, and wrap around. */
+    /** Numbers may arrive in any order, and wrap around. */
     @Test
     void eachNumberIsNewOnce() {
         Random random = new Random(7);
@@ -22,12 +25,11 @@ final class DuplicateFilterTest {
             Set<Integer> seen = new HashSet<>();
             int highest = start;
             for (int i = 0; i < 5_000; i++) {
-                int number = highest + random.nextInt(70) - 60;
+                int number = highest + random.nextInt(700) - 600;
                 if (number - start < 0) {
                     continue;
                 }
-                boolean isOld = highest - number > 64;
-                assertEquals(!isOld && seen.add(number), filter.isNew("s", number), () -> "number " + number);
+                assertEquals(seen.add(number), filter.isNew("s", number), () -> "number " + number);
                 highest = number - highest > 0 ? number : highest;
             }
         }
@@ -58,9 +60,94 @@ final class DuplicateFilterTest {
         }
 
         for (int number = 1; number <= 101; number++) {
-            assertEquals(number == 36 || number == 99 || number == 100, filter.contains("sender", number));
+            assertEquals(
+                    number == 1 || number == 36 || number == 99 || number == 100, filter.contains("sender", number));
         }
         assertFalse(filter.contains("other", 100));
         assertTrue(filter.isNew("sender", 98));
+    }
+
+    @Test
+    void aStanzaIsNewHoweverManyItsSenderHasSentToOthers() {
+        for (int others : new int[] {65, 100_000, 100_000_000}) {
+            DuplicateFilter filter = new DuplicateFilter();
+            assertTrue(filter.isNew("bridge", 1));
+            assertTrue(filter.isNew("bridge", 3 + others));
+            filter = copyOf(filter);
+            assertFalse(filter.hasForgotten("bridge", 2));
+            assertTrue(filter.isNew("bridge", 2));
+            assertFalse(filter.isNew("bridge", 2));
+            assertFalse(filter.isNew("bridge", 1));
+        }
+    }
+
+    /** The largest step makes the numbers wrap around several times. */
+    @Test
+    void theFilterIsRightOrKnowsThatItHasForgotten() {
+        for (int step : new int[] {2, 67, 100_003}) {
+            DuplicateFilter filter = new DuplicateFilter();
+            int count = 200_000;
+            for (int i = 1; i <= count; i++) {
+                assertFalse(filter.hasForgotten("s", i * step));
+                assertTrue(filter.isNew("s", i * step));
+            }
+            assertTrue(filter.footprint() < 100_000);
+            filter = copyOf(filter);
+            for (int age = 0; age < Math.min(count, 500_000_000 / step); age++) {
+                int number = (count - age) * step;
+                assertTrue(filter.contains("s", number)
+                        || (age * step > ReceivedNumbers.RETAINED_DISTANCE && filter.hasForgotten("s", number)));
+                assertFalse(filter.contains("s", number + 1));
+            }
+        }
+    }
+
+    @Test
+    void arbitraryNumbersOfManySendersTakeLimitedMemory() {
+        Random random = new Random(7);
+        DuplicateFilter filter = new DuplicateFilter();
+        for (int i = 0; i < 300_000; i++) {
+            filter.isNew("steady" + i % 40, i);
+            filter.isNew("erratic", random.nextInt());
+            filter.isNew("falling", -50_000_000 * i);
+            assertTrue(filter.footprint() < DuplicateFilter.MAX_NUMBER_BYTES + 20_000);
+        }
+        assertTrue(filter.hasForgotten("steady0", 40));
+    }
+
+    @Test
+    void theStatePassesThroughTheEarlierRelease() {
+        DuplicateFilter filter = new DuplicateFilter();
+        for (int number : new int[] {1, 990, 1_000}) {
+            filter.isNew("a", number);
+            filter.isNew("b", number + 1);
+        }
+        ByteBuf in = Unpooled.buffer();
+        filter.write(in);
+        Map<String, ByteBuf> windows = new LinkedHashMap<>();
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            windows.put(StanzaCodec.text(in), in.readSlice(Integer.BYTES + Long.BYTES));
+        }
+        assertEquals(Unpooled.buffer().writeInt(1_000).writeLong(1 << 9), windows.get("a"));
+        ByteBuf out = Unpooled.buffer();
+        StanzaCodec.number(out, windows.size());
+        windows.forEach((sender, window) -> {
+            StanzaCodec.text(out, sender);
+            out.writeBytes(window);
+        });
+
+        DuplicateFilter next = copyOf(DuplicateFilter.read(out));
+        assertFalse(next.hasForgotten("a", 1));
+        assertFalse(next.isNew("a", 1));
+        assertFalse(next.isNew("a", 990));
+        assertFalse(next.isNew("b", 991));
+        assertTrue(next.isNew("a", 2_000));
+        assertTrue(next.isNew("a", 991));
+    }
+
+    private static DuplicateFilter copyOf(DuplicateFilter filter) {
+        ByteBuf out = Unpooled.buffer();
+        filter.write(out);
+        return DuplicateFilter.read(out);
     }
 }
