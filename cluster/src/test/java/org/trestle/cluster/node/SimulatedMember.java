@@ -26,6 +26,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
@@ -202,9 +203,11 @@ public final class SimulatedMember implements Cluster {
             return state.memberRowsChange(self(), STATE_LIMIT_BYTES, environment.placement);
         }
         byte[] level = Integer.toString(environment.level).getBytes(StandardCharsets.US_ASCII);
-        return tables.get("cluster", "level/" + self()) != null
-                ? null
-                : Change.of().put("cluster", "level/" + self(), level).build();
+        Change.Builder rows = Change.of().put("cluster", "level/" + self(), level);
+        if (!environment.placement.equals(Placement.NONE)) {
+            Sites.record(rows, self(), environment.placement);
+        }
+        return tables.get("cluster", "level/" + self()) != null ? null : rows.build();
     }
 
     private final class Barrier implements ApplyBarrier {

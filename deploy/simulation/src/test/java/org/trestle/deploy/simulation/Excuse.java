@@ -28,8 +28,6 @@ enum Excuse {
     UNKNOWN_OUTCOME,
     /** A stanza arrived, its sender resent it after a failover, and the recipient's session had ended by then. */
     RESEND_REFUSED,
-    /** A refused stanza arrived, because errors carry no sequence numbers while a member runs an earlier release. */
-    OLDER_RELEASE,
     /** A stanza was returned because a commit failed or timed out. */
     FAILED_COMMIT,
     /** A direct stanza and one in the log swapped places while the recipient moved or logged in, or a node with a copy was out. */

@@ -53,7 +53,6 @@ final class Guarantee {
     private final StanzaCopies copies;
     private final LinkObserver links;
     private final ArchiveModel archives;
-    private final boolean hasOlderMembers;
     private final Map<String, Stanza> stanzas = new HashMap<>();
     private final Map<String, HistoryEvent> firstArrivals = new HashMap<>();
     private final Map<String, HistoryEvent> acknowledgements = new HashMap<>();
@@ -64,7 +63,6 @@ final class Guarantee {
         this.copies = copies;
         this.links = cluster.links();
         this.archives = cluster.archives();
-        this.hasOlderMembers = cluster.hadOlderMembers();
         for (HistoryEvent event : events) {
             switch (event.type()) {
                 case SENDS ->
@@ -319,9 +317,6 @@ final class Guarantee {
                     forBounce(stanza, error) != null
                             || incidents.logsInDuring(stanza.recipient, stanza.micros(), arrival, refusal),
                     Excuse.UNKNOWN_OUTCOME);
-        }
-        if (hasOlderMembers) {
-            return when(forBounce(stanza, error) != null, Excuse.OLDER_RELEASE);
         }
         // The duplicate filter that knew of the first copy has ended with the recipient's session or connection.
         boolean hasLostFilter = stanza.recipient.equals(Workload.PLAIN_BRIDGE)

@@ -84,22 +84,20 @@ final class Scenario {
             cluster.federateWith(remote);
             allNodes.addAll(remote.nodes());
         }
-        boolean mixesLevels = !cluster.layout().hasSites()
-                && theme != Theme.BRIDGE_FAILOVER
-                && theme != Theme.CONNECTOR_FAILOVER
-                && world.chance(20);
         if (cluster.layout().hasSites()) {
             recordSites();
-        } else if (mixesLevels) {
-            injected.add("MIXED_LEVELS");
-            cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.LEVEL_VERIFIED_DATA : 0));
         }
-        Workload.Bridge bridge = chooseBridge(mixesLevels);
+        if (world.chance(20)) {
+            injected.add("MIXED_LEVELS");
+            cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.LEVEL_CONNECTORS_AND_GRANTS : 0));
+        }
+        Workload.Bridge bridge = chooseBridge();
         injected.add("BRIDGE_" + bridge);
         Workload workload =
                 new Workload(world, history, cluster, remote, theme == Theme.NEW_LOGIN || world.chance(50), bridge);
-        if (mixesLevels) {
-            workload.sendNoNumberedPresence();
+        if (world.chance(25)) {
+            injected.add("BUSY_SENDER");
+            workload.makeOneSenderBusy();
         }
         if (theme == Theme.OVERLOAD || theme == Theme.NEW_LOGIN) {
             workload.sendOnlyChatMessages();
@@ -144,9 +142,8 @@ final class Scenario {
         }
     }
 
-    /** A connector keeps its promise only when all members have the newest feature level. */
-    private Workload.Bridge chooseBridge(boolean mixesLevels) {
-        if (theme == Theme.CONNECTOR_FAILOVER || (theme != Theme.BRIDGE_FAILOVER && !mixesLevels && world.chance(40))) {
+    private Workload.Bridge chooseBridge() {
+        if (theme == Theme.CONNECTOR_FAILOVER || (theme != Theme.BRIDGE_FAILOVER && world.chance(40))) {
             return world.chance(65) ? Workload.Bridge.COMPONENT_WITH_CONNECTOR : Workload.Bridge.ACCOUNT_WITH_CONNECTOR;
         }
         return theme == Theme.BRIDGE_FAILOVER || world.chance(35) ? Workload.Bridge.PLAIN : Workload.Bridge.NONE;

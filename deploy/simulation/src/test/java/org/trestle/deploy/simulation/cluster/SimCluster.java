@@ -69,7 +69,6 @@ public final class SimCluster implements RemoteServerDialer {
     private Consumer<SimNode> withdrawalListener = node -> {};
     private Consumer<SimNode> moveListener = node -> {};
     private LinkObserver links;
-    boolean hadOlderMembers;
     private SimCluster remote = this;
 
     /** @param prefix the name of the nodes, without their numbers */
@@ -160,11 +159,6 @@ public final class SimCluster implements RemoteServerDialer {
 
     void failed(SimNode node) {
         failures.add(new Failure(node.toString(), world.nanos() / 1_000));
-    }
-
-    /** Returns whether a member has run with the feature level of an earlier release. */
-    public boolean hadOlderMembers() {
-        return hadOlderMembers;
     }
 
     public List<Failure> failures() {

@@ -89,7 +89,6 @@ public final class SimNode {
     /** Sets the feature level of the node's next process. Zero stands for this release. */
     public void level(int next) {
         level = next;
-        cluster.hadOlderMembers |= next != 0;
     }
 
     public void restart() {

@@ -3,6 +3,7 @@ package org.trestle.deploy.simulation.workload;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
@@ -263,6 +264,12 @@ final class Client extends StreamPeer {
         if (online && world.chance(40)) {
             probe();
         }
+    }
+
+    @Override
+    void sendRepeatedly(String xml, int count) {
+        unsent.addAll(Collections.nCopies(count, new Outgoing(xml, null)));
+        flush();
     }
 
     private void flush() {

@@ -51,6 +51,13 @@ abstract class Peer {
     /** @param sent the stanza's entry in the history, or null if it has none */
     abstract void send(String xml, History.@Nullable Sent sent);
 
+    /** Sends many copies of a stanza that the history does not follow. */
+    void sendRepeatedly(String xml, int count) {
+        for (int i = 0; i < count; i++) {
+            send(xml, null);
+        }
+    }
+
     /** Returns whether the peer is online, and not merely unaware that its node has failed. */
     boolean isConnected() {
         return online;

@@ -69,7 +69,7 @@ public final class Workload {
     private Peer focus;
     private int bursts;
     private boolean sending;
-    private boolean numbersPresence = true;
+    private @Nullable BusySender busy;
 
     /** Forms the clusters, and logs the peers in. {@code remote} is another server, or null. */
     public Workload(
@@ -149,9 +149,10 @@ public final class Workload {
         kinds.add(from -> message(from, UNARCHIVED));
     }
 
-    /** Members of earlier releases may repeat presence, so the history cannot follow it. */
-    public void sendNoNumberedPresence() {
-        numbersPresence = false;
+    /** Chooses a {@link BusySender}, which is usually the call bridge if there is one. */
+    public void makeOneSenderBusy() {
+        Peer peer = world.chance(60) ? peers.get(peers.size() - 1) : world.any(peers);
+        busy = new BusySender(world, peer, () -> send(peer));
     }
 
     private Peer recipient(Peer from) {
@@ -189,7 +190,7 @@ public final class Workload {
     /** Sends directed presence. That to another server may be repeated, so the history does not follow it. */
     private void directedPresence(Peer from) {
         Peer to = recipient(from);
-        if (numbersPresence && from.cluster == to.cluster) {
+        if (from.cluster == to.cluster) {
             History.Sent sent = history.send(from.name, from.node(), to.name, PRESENCE);
             from.send("<presence" + addressed(from, to, sent) + "</presence>", sent);
         }
@@ -245,6 +246,9 @@ public final class Workload {
     private void send(Peer from) {
         if (!sending) {
             return;
+        }
+        if (busy != null) {
+            busy.beforeStanzaOf(from);
         }
         if (from instanceof Client client) {
             world.any(kinds).accept(client);
@@ -310,6 +314,9 @@ public final class Workload {
     /** Sends a few stanzas from two peers within this time. */
     public void burst(int millis) {
         if (bursts++ < MAX_BURSTS) {
+            if (busy != null) {
+                busy.joinBurst(millis);
+            }
             List<Peer> senders = List.of(world.any(peers), world.chance(50) ? focus : world.any(peers));
             for (int i = 3 + world.random().nextInt(8); i > 0; i--) {
                 world.after(0, millis, () -> send(world.any(senders)));
