@@ -10,6 +10,7 @@ import io.atomix.protocols.raft.storage.snapshot.Snapshot;
 import io.atomix.storage.journal.Indexed;
 import io.atomix.storage.journal.JournalReader;
 import io.atomix.storage.journal.JournalSegment;
+import io.atomix.storage.journal.JournalWriter;
 import io.atomix.storage.journal.SegmentedJournal;
 import io.atomix.storage.journal.SegmentedJournalReader;
 import java.lang.reflect.Field;
@@ -120,6 +121,22 @@ final class CachingRaftLog extends RaftLog {
     private final class Writer extends RaftLogWriter {
         Writer() {
             super(journal.writer(), CachingRaftLog.this);
+        }
+
+        /**
+         * Atomix looks only at the newest segment. If that is empty, it takes the whole log for empty, and votes for any
+         * candidate.
+         */
+        @Override
+        public @Nullable Indexed<RaftLogEntry> getLastEntry() {
+            Indexed<RaftLogEntry> last = super.getLastEntry();
+            if (last == null) {
+                for (JournalSegment<RaftLogEntry> segment : journal.segments()) {
+                    JournalWriter<RaftLogEntry> older = segment.writer();
+                    last = segment.isEmpty() ? last : older.getLastEntry();
+                }
+            }
+            return last;
         }
 
         @Override

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.RecordingMachine;
@@ -146,6 +147,25 @@ final class DiskDamageTest {
         LogCluster.submit(node, "after-", 1);
         assertEquals(before + 1, node.tally().count());
         assertTrue(LogSegmentScanner.of(newest, 600 << 10).clean);
+    }
+
+    @Test
+    void anEmptyNewestSegmentDoesNotHideTheLastEntry() throws Exception {
+        nodes.add().join();
+        nodes.all.forEach(Node::kill);
+        LogSegmentScanner full = LogSegmentScanner.of(file("raft-3.log"), 600 << 10);
+        Files.write(
+                file("raft-4.log"),
+                ByteBuffer.allocate(1 << 20)
+                        .putInt(1)
+                        .putLong(4)
+                        .putLong(full.last + 1)
+                        .putInt(1 << 20)
+                        .array());
+        node.restart();
+        assertEquals(
+                new LastEntry(full.lastTerm, full.last),
+                LogCluster.get(node.log().lastEntry()));
     }
 
     @Test
