@@ -61,6 +61,10 @@ public final class GatewayStore {
     }
 
     public @Nullable Gateway find(String name) {
+        return find(tables, name);
+    }
+
+    public static @Nullable Gateway find(Tables tables, String name) {
         return decode(tables.get(TABLE, name.toLowerCase(Locale.ROOT)));
     }
 

@@ -266,6 +266,45 @@ final class GatewayTest extends ArchiveFixture {
     }
 
     @Test
+    void whatAGatewayGrantsOnAUsersBehalfEndsWithItsPrivilege() throws Exception {
+        String node = "urn:xmpp:bookmarks:1";
+        String owner = "<pubsub xmlns='" + PUBSUB + "#owner'>%s</pubsub>";
+        String affiliate = owner.formatted(
+                "<affiliations node='" + node + "'><affiliation jid='%s' affiliation='%s'/></affiliations>");
+        String open = owner.formatted(
+                "<configure node='" + node
+                        + "'><x xmlns='jabber:x:data' type='submit'><field var='pubsub#%s'><value>open</value></field></x></configure>");
+        String items = "<pubsub xmlns='" + PUBSUB + "'><items node='" + node + "'/></pubsub>";
+        change(true, GatewayPrivilege.PUBSUB_OWNER);
+        assertDone(last(ask(bob, Iq.Type.SET, BOB, BOOKMARK.formatted(node))));
+        for (String lasting : List.of(
+                affiliate.formatted(ALICE, "member"),
+                affiliate.formatted(SMS, "owner"),
+                open.formatted("access_model"),
+                open.formatted("publish_model"))) {
+            assertRefused(Condition.FORBIDDEN, askAs(gateway, BOB, Iq.Type.SET, BOB, lasting));
+        }
+        assertDone(askAs(gateway, BOB, Iq.Type.SET, BOB, affiliate.formatted(SMS, "member")));
+        assertDone(last(ask(
+                gateway,
+                Iq.Type.SET,
+                BOB,
+                "<pubsub xmlns='" + PUBSUB + "'><subscribe node='" + node + "' jid='" + SMS + "'/></pubsub>")));
+        assertDone(last(ask(bob, Iq.Type.SET, BOB, BOOKMARK.formatted(node))));
+        reads(gateway, "pubsub#event");
+
+        change(false, GatewayPrivilege.PUBSUB_OWNER);
+        cluster.settle();
+        assertDone(last(ask(bob, Iq.Type.SET, BOB, BOOKMARK.formatted(node))));
+        cluster.settle();
+        gateway.expectNothing();
+        assertRefused(Condition.NOT_ALLOWED, last(ask(gateway, Iq.Type.GET, BOB, items)));
+
+        assertDone(last(ask(bob, Iq.Type.SET, BOB, affiliate.formatted(SMS, "member"))));
+        assertHas("room@" + SMS, last(ask(gateway, Iq.Type.GET, BOB, items)));
+    }
+
+    @Test
     void otherServersReachAGatewayOnlyWhileItIsOpenToThem() throws Exception {
         try (FederatedNetwork network = new FederatedNetwork()) {
             FederatedNetwork.Site home = network.site(

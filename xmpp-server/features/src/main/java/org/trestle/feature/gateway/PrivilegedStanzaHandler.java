@@ -106,7 +106,8 @@ final class PrivilegedStanzaHandler {
                 Objects.requireNonNullElse(inner.attribute("id"), wrapper.id()),
                 wrapper.lang(),
                 contentOf(inner));
-        String objection = type.objection(request, content, user);
+        String objection = type.objection(
+                request, content, user, Objects.requireNonNull(wrapper.from()).domain());
         if (objection != null) {
             throw new StanzaErrorException(Condition.FORBIDDEN, objection);
         }

@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError.Condition;
@@ -19,6 +20,8 @@ import org.trestle.protocol.stanza.StanzaErrorException;
  * @param createdMillis the time of creation, in milliseconds since the epoch
  * @param affiliations the affiliations of bare JIDs other than the creator, without {@code NONE}
  * @param subscriptions the bare and full JIDs that have subscribed explicitly
+ * @param delegated the JIDs whose affiliation their own gateway has set on the creator's behalf (XEP-0356), and which ends
+ *     with that gateway's privilege
  */
 public record PubSubNode(
         String name,
@@ -26,7 +29,8 @@ public record PubSubNode(
         long createdMillis,
         PubSubConfig config,
         Map<Jid, PubSubAffiliation> affiliations,
-        Set<Jid> subscriptions) {
+        Set<Jid> subscriptions,
+        Set<Jid> delegated) {
 
     public PubSubNode {
         Map<Jid, PubSubAffiliation> others = new LinkedHashMap<>(affiliations);
@@ -34,14 +38,21 @@ public record PubSubNode(
         others.values().removeIf(each -> each == PubSubAffiliation.NONE);
         affiliations = Collections.unmodifiableMap(others);
         subscriptions = Collections.unmodifiableSet(new LinkedHashSet<>(subscriptions));
+        delegated = delegated.stream()
+                .filter(jid -> others.containsKey(jid) && others.get(jid) != PubSubAffiliation.OUTCAST)
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     public PubSubNode withConfig(PubSubConfig changed) {
-        return new PubSubNode(name, creator, createdMillis, changed, affiliations, subscriptions);
+        return new PubSubNode(name, creator, createdMillis, changed, affiliations, subscriptions, delegated);
     }
 
     public PubSubNode withMembers(Map<Jid, PubSubAffiliation> newAffiliations, Set<Jid> newSubscriptions) {
-        return new PubSubNode(name, creator, createdMillis, config, newAffiliations, newSubscriptions);
+        return new PubSubNode(name, creator, createdMillis, config, newAffiliations, newSubscriptions, delegated);
+    }
+
+    public PubSubNode withDelegated(Set<Jid> holders) {
+        return new PubSubNode(name, creator, createdMillis, config, affiliations, subscriptions, holders);
     }
 
     public PubSubAffiliation affiliation(Jid entity) {

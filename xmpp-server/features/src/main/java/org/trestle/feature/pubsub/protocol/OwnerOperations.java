@@ -1,5 +1,6 @@
 package org.trestle.feature.pubsub.protocol;
 
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -179,6 +180,9 @@ record OwnerOperations(NodeRepository nodes, PubSubRequest request, PresenceSubs
     Optional<Element> setAffiliations() throws StanzaErrorException {
         PubSubNode node = ownNode();
         Map<Jid, PubSubAffiliation> affiliations = new LinkedHashMap<>(node.affiliations());
+        Set<Jid> delegated = new HashSet<>(node.delegated());
+        // The creator's own requests have a resource. Only a gateway's request on its behalf has the bare JID.
+        boolean byGateway = request.sender().equals(node.creator());
         for (Element entry : request.children("affiliation")) {
             Jid jid = PubSubRequest.jid(entry).bare();
             if (entry.attribute("affiliation") == null) {
@@ -195,8 +199,14 @@ record OwnerOperations(NodeRepository nodes, PubSubRequest request, PresenceSubs
                         Condition.NOT_ACCEPTABLE, "the account that created a node always remains its owner");
             }
             affiliations.put(jid, affiliation);
+            if (!byGateway) {
+                delegated.remove(jid);
+            } else if (affiliation != node.affiliation(jid)) {
+                delegated.add(jid);
+            }
         }
-        nodes.save(withoutUnauthorized(node.withMembers(affiliations, node.subscriptions())));
+        nodes.save(withoutUnauthorized(
+                node.withMembers(affiliations, node.subscriptions()).withDelegated(delegated)));
         return Optional.empty();
     }
 }

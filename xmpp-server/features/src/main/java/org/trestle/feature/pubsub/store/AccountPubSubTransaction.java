@@ -38,6 +38,7 @@ public final class AccountPubSubTransaction {
 
     private final BareJid account;
     private final RecordCache cache;
+    private final DelegatedAffiliations delegations;
     private final long nowMillis;
 
     private final Set<String> deletedPrefixes = new LinkedHashSet<>();
@@ -49,7 +50,8 @@ public final class AccountPubSubTransaction {
     private @Nullable String avatarHash;
     private boolean bookmarksChanged;
 
-    AccountPubSubTransaction(BareJid account, RecordCache cache, long nowMillis) {
+    AccountPubSubTransaction(BareJid account, RecordCache cache, DelegatedAffiliations delegations, long nowMillis) {
+        this.delegations = delegations;
         this.account = account;
         this.cache = cache;
         this.nowMillis = nowMillis;
@@ -82,6 +84,10 @@ public final class AccountPubSubTransaction {
     public byte @Nullable [] get(String key) {
         byte[] written = puts.get(key);
         return written != null || isDeleted(key) ? written : cache.get(key);
+    }
+
+    PubSubNode decodeNode(String name, byte[] value) {
+        return delegations.decode(name, account, value);
     }
 
     private boolean isDeleted(String key) {

@@ -94,7 +94,7 @@ public final class NodeRepository {
 
     public @Nullable PubSubNode find(String name) {
         byte[] value = utf8Length(name) > PubSubLimits.MAX_NODE_NAME_BYTES ? null : transaction.get(nodeKey(name));
-        return value == null ? null : PubSubCodec.decodeNode(name, transaction.account(), value);
+        return value == null ? null : transaction.decodeNode(name, value);
     }
 
     public PubSubNode require(String name) throws StanzaErrorException {
@@ -122,7 +122,8 @@ public final class NodeRepository {
      */
     public PubSubNode initial(String name) {
         PubSubConfig config = isPersonal() ? PubSubConfig.ofPepNode(name) : PubSubConfig.SERVICE_DEFAULT;
-        return new PubSubNode(name, transaction.account(), transaction.nowMillis(), config, Map.of(), Set.of());
+        return new PubSubNode(
+                name, transaction.account(), transaction.nowMillis(), config, Map.of(), Set.of(), Set.of());
     }
 
     /** Returns the node with this name, and creates it with its initial configuration if necessary. */

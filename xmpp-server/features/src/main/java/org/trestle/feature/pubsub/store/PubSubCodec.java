@@ -2,12 +2,14 @@ package org.trestle.feature.pubsub.store;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.feature.pubsub.model.PubSubAffiliation;
@@ -51,10 +53,17 @@ public final class PubSubCodec {
             for (Jid subscriber : node.subscriptions()) {
                 out.writeUTF(subscriber.toString());
             }
+            // Earlier releases stop reading here, so the format version stays the same.
+            if (DelegatedAffiliations.NODES.contains(node.name())) {
+                for (Jid holder : node.affiliations().keySet()) {
+                    out.writeBoolean(node.delegated().contains(holder));
+                }
+            }
         });
     }
 
-    static PubSubNode decodeNode(String name, BareJid creator, byte[] value) {
+    /** @param presumedDelegated decides about the affiliations whose source the record does not name */
+    static PubSubNode decodeNode(String name, BareJid creator, byte[] value, Predicate<Jid> presumedDelegated) {
         return FORMAT.read(value, in -> {
             long created = in.readLong();
             Map<PubSubOption, List<String>> options = new HashMap<>();
@@ -76,7 +85,14 @@ public final class PubSubCodec {
             for (int remaining = in.readInt(); remaining > 0; remaining--) {
                 subscriptions.add(Jid.of(in.readUTF()));
             }
-            return new PubSubNode(name, creator, created, new PubSubConfig(options), affiliations, subscriptions);
+            Set<Jid> delegated = new HashSet<>();
+            for (Jid holder : affiliations.keySet()) {
+                if (in.available() > 0 ? in.readBoolean() : presumedDelegated.test(holder)) {
+                    delegated.add(holder);
+                }
+            }
+            return new PubSubNode(
+                    name, creator, created, new PubSubConfig(options), affiliations, subscriptions, delegated);
         });
     }
 

@@ -121,7 +121,10 @@ public final class PubSubStore {
         private void evaluate() {
             try {
                 AccountPubSubTransaction transaction = new AccountPubSubTransaction(
-                        account, cache, timers.now().toEpochMilli());
+                        account,
+                        cache,
+                        new DelegatedAffiliations(tables),
+                        timers.now().toEpochMilli());
                 Committed<T> committed = new Committed<>(work.run(transaction), transaction.events());
                 if (transaction.hasWrites()) {
                     commit(transaction, committed);
