@@ -27,14 +27,22 @@ record RoomGroups(Map<String, Affiliation> groups, Map<String, Grant> grants) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** An affiliation that a group has given, and the account's own one, to which it returns when it leaves the group. */
-    record Grant(Affiliation own, Affiliation given) {}
+    record Grant(Affiliation own, Affiliation given) {
+        /**
+         * Returns what the account holds without its groups, if the room lists it as {@code current}. A ban, and a promotion
+         * above the given affiliation, are the room's own decisions. Anything between is a remainder of the given one.
+         */
+        Affiliation withoutGroups(Affiliation current) {
+            return given.atLeast(current) && current.atLeast(own) ? own : current;
+        }
+    }
 
     /** A room after its groups have been applied, and the record of that. */
     record Applied(Room room, RoomGroups record) {}
 
     /**
      * Gives each member the highest affiliation of its groups, unless it has a higher one or is banned, and takes back
-     * what former members were given. An affiliation that someone has changed in the room counts as the account's own.
+     * what former members were given.
      */
     Applied applyTo(Room room, GroupSnapshot snapshot) {
         Map<String, Affiliation> remaining = new TreeMap<>(groups);
@@ -49,10 +57,18 @@ record RoomGroups(Map<String, Affiliation> groups, Map<String, Grant> grants) {
         wanted.forEach((account, ofGroups) -> {
             Affiliation current = room.affiliation(BareJid.of(account));
             Grant grant = grants.get(account);
-            Affiliation own = grant != null && grant.given() == current ? grant.own() : current;
+            Affiliation own = grant == null ? current : grant.withoutGroups(current);
             Affiliation next = own == Affiliation.OUTCAST || own.atLeast(ofGroups) ? own : ofGroups;
             if (next != own) {
                 given.put(account, new Grant(own, next));
+            } else if (ofGroups != Affiliation.NONE && own == Affiliation.OUTCAST) {
+                // The record outlasts a ban or a promotion, so that undoing it gives the account nothing of its own.
+                given.put(account, new Grant(Affiliation.NONE, ofGroups));
+            } else if (ofGroups != Affiliation.NONE
+                    && own != ofGroups
+                    && grant != null
+                    && !grant.own().atLeast(ofGroups)) {
+                given.put(account, new Grant(grant.own(), ofGroups));
             }
             if (next != current) {
                 changes.computeIfAbsent(next, first -> new ArrayList<>()).add(account);
