@@ -69,7 +69,13 @@ final class AccountUpdates {
     }
 
     CompletionStage<Void> admin(String jid, boolean admin) {
-        return withRow(jid, row -> replace(row, new AccountRow(admin, keys(row))));
+        return withRow(jid, row -> {
+            Change.Builder change = Change.of();
+            if (!admin && AccountRow.decode(row).admin()) {
+                revocations.end(change, row.key(), GrantSource.ADMIN_ROLE);
+            }
+            return replace(row, new AccountRow(admin, keys(row)), change);
+        });
     }
 
     CompletionStage<Void> expireAt(String jid, Instant expiry) {

@@ -30,7 +30,7 @@ public record AdministratorCredential(String name, String version, boolean hadAd
         if (isOperator(name)) {
             return version.isEmpty() || !version.equals(OperatorAccountStore.passwordVersion(tables, name));
         }
-        return accounts.revocations().isReferenceRevoked(name, version)
+        return accounts.revocations().isReferenceRevoked(name, version, GrantSource.PASSWORD, GrantSource.ADMIN_ROLE)
                 || (hadAdminRole && !accounts.hasAdminRole(name));
     }
 

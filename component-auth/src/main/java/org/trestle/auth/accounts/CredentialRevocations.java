@@ -77,12 +77,35 @@ public final class CredentialRevocations {
         return account == null ? "" : Long.toHexString(AccountIdentity.of(account)) + ":" + credential.encode();
     }
 
-    /** Like {@link #isRevokedOrDeleted}, for a {@link #reference}. A malformed reference counts as revoked. */
-    public boolean isReferenceRevoked(String jid, String reference) {
+    /** Returns whether the source has ended since the credential was issued. Check {@link #isRevoked} as well. */
+    public boolean hasEnded(String jid, GrantSource source, LoginCredential credential) {
+        return credential.generation()
+                < RevocationRecord.decode(tables.get(TABLE, jid)).endOf(source);
+    }
+
+    /** Ends the grants that come from this source, and no login. */
+    public CompletionStage<Void> end(String jid, GrantSource source) {
+        return revoke(jid, List.of(source.key));
+    }
+
+    /** Adds the end of a source to a change that has no other revocation for the account. */
+    Change.Builder end(Change.Builder change, String jid, GrantSource source) {
+        return change.add(revocation(jid, List.of(source.key)));
+    }
+
+    /**
+     * Like {@link #isRevokedOrDeleted}, for a {@link #reference} whose holder also ends with these sources. A malformed
+     * reference counts as revoked.
+     */
+    public boolean isReferenceRevoked(String jid, String reference, GrantSource... sources) {
         String identity = Long.toHexString(AccountIdentity.of(tables, jid)) + ":";
+        if (!reference.startsWith(identity)) {
+            return true;
+        }
         try {
-            return !reference.startsWith(identity)
-                    || isRevokedOrDeleted(jid, LoginCredential.decode(reference.substring(identity.length())));
+            LoginCredential credential = LoginCredential.decode(reference.substring(identity.length()));
+            return isRevokedOrDeleted(jid, credential)
+                    || Stream.of(sources).anyMatch(source -> hasEnded(jid, source, credential));
         } catch (IllegalArgumentException malformed) {
             return true;
         }

@@ -198,7 +198,10 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Void> passwdKeepingSessions(String jid, String password) {
-        return updates.passwd(jid, password, key -> FastTokenStore.revokeAll(Change.of(), tables, key));
+        return updates.passwd(
+                jid,
+                password,
+                key -> revocations.end(FastTokenStore.revokeAll(Change.of(), tables, key), key, GrantSource.PASSWORD));
     }
 
     @Override

@@ -31,8 +31,19 @@ record RevocationRecord(long generation, long minGeneration, String exemptLogin,
                 || credential.generation() < devices.getOrDefault(credential.device(), 0L);
     }
 
+    /** Returns the generation that began when the source last ended, or 0. */
+    long endOf(GrantSource source) {
+        return devices.getOrDefault(source.key, 0L);
+    }
+
+    /** Keeps the end of the administrator's role, which also shows that the account has had that role. */
     RevocationRecord withAllExcept(String login) {
-        return new RevocationRecord(generation + 1, generation + 1, login, Map.of());
+        long demotion = endOf(GrantSource.ADMIN_ROLE);
+        return new RevocationRecord(
+                generation + 1,
+                generation + 1,
+                login,
+                demotion == 0 ? Map.of() : Map.of(GrantSource.ADMIN_ROLE.key, demotion));
     }
 
     RevocationRecord withDevices(Collection<String> loggedOut) {
@@ -41,9 +52,11 @@ record RevocationRecord(long generation, long minGeneration, String exemptLogin,
         loggedOut.forEach(device -> all.put(device, generation + 1));
         long min = minGeneration;
         while (all.size() > MAX_DEVICES) {
-            min = Math.max(
-                    min,
-                    Objects.requireNonNull(all.remove(all.keySet().iterator().next())));
+            String oldest = all.keySet().stream()
+                    .filter(device -> !device.equals(GrantSource.ADMIN_ROLE.key))
+                    .findFirst()
+                    .orElseThrow();
+            min = Math.max(min, Objects.requireNonNull(all.remove(oldest)));
         }
         return new RevocationRecord(generation + 1, min, min == minGeneration ? exemptLogin : "", all);
     }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.AccessGrant;
@@ -60,6 +61,12 @@ public final class InvitationCapability {
         return grants;
     }
 
+    /** Returns a test of whether an open link names a bare JID, which nobody else may then choose. */
+    public static Predicate<String> reservedNames(NodeContext node) {
+        InvitationStore store = new InvitationStore(node.cluster(), node.accounts(), node.timers()::now);
+        return jid -> store.forAccount(jid) != null;
+    }
+
     /** @param operatorUrl supplies the address that an operator has set for people outside, or null */
     public static void install(NodeContext node, Supplier<@Nullable String> operatorUrl) {
         Cluster cluster = node.cluster();
@@ -80,6 +87,14 @@ public final class InvitationCapability {
                 () -> !store.isEmpty(),
                 confirmed::deleteEnded);
         cleanup.repeatEvery(CLEANUP_INTERVAL);
+        // An invitation whose name an operator has used must not work again when that account is deleted.
+        hooks.closeWithNode("watch of invited names", cluster.tables().watch("users", (before, after) -> {
+            if (before == null
+                    && after != null
+                    && cluster.tables().get(InvitationStore.ACCOUNTS, after.key()) != null) {
+                cleanup.request(Duration.ZERO);
+            }
+        }));
         hooks.closeWithNode("cleanup of invitations", cleanup);
     }
 }

@@ -17,6 +17,8 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AdministratorCredential;
+import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.auth.accounts.GrantSource;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.crypto.Digests;
@@ -219,12 +221,18 @@ final class InvitationStore {
         String account = invitation.account();
         boolean ended = !clock.instant().isBefore(invitation.expires().plus(grace))
                 || (creator != null && creator.isRevoked(tables, accounts))
-                || (issuer != null
-                        && (accounts.revocations().isRevokedOrDeleted(issuer.jid(), issuer.credential())
-                                || AccountIdentity.of(tables, issuer.jid()) != issuer.identity()
-                                || (invitation.kind().createsAccount() && !mayInviteNewUsers(issuer.jid()))))
+                || (issuer != null && hasLostSource(invitation.kind(), issuer))
                 || (invitation.kind().createsAccount() && account != null && accounts.exists(account));
         return ended ? null : new Stored(row.key(), row.version(), invitation);
+    }
+
+    private boolean hasLostSource(Invitation.Kind kind, Invitation.Issuer issuer) {
+        CredentialRevocations revocations = accounts.revocations();
+        return revocations.isRevokedOrDeleted(issuer.jid(), issuer.credential())
+                || AccountIdentity.of(tables, issuer.jid()) != issuer.identity()
+                || (kind == Invitation.Kind.RESET
+                        && revocations.hasEnded(issuer.jid(), GrantSource.PASSWORD, issuer.credential()))
+                || (kind.createsAccount() && !mayInviteNewUsers(issuer.jid()));
     }
 
     /** Adds the deletion of a link to a change, which then fails if the link has been used or revoked. */
