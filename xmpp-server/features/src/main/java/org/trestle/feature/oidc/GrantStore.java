@@ -5,6 +5,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.auth.accounts.GrantSource;
 import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.base.io.UnreadableDataException;
@@ -52,6 +54,14 @@ final class GrantStore {
     boolean write(
             OidcSettings settings, String jid, IdentityLink person, Predicate<@Nullable Grant> condition, Grant grant)
             throws ConsoleException {
+        Grant before = find(jid);
+        if (before != null
+                && before.access() == Access.ADMIN
+                && grant.access() != Access.ADMIN
+                && condition.test(before)) {
+            // This comes first, so that a failure between the two commits leaves no grant without its source.
+            Await.done(new CredentialRevocations(tables).end(jid, GrantSource.ADMIN_ROLE), Await.CHANGE_TIMEOUT);
+        }
         return Await.done(
                 links.commit(jid, () -> {
                     Change.Builder change = Change.of();

@@ -13,6 +13,7 @@ import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.Tables;
+import org.trestle.feature.invitation.InvitationCapability;
 import org.trestle.xmpp.stream.LoginListener;
 
 /** Registers single sign-on through OpenID Connect with the node. */
@@ -72,7 +73,7 @@ public final class OidcCapability {
                 new LinkedAccountCommands(node.cluster(), accounts, grants, providers, confirmer));
         hooks.addRoute(new SignInRoute(
                 providers,
-                new SignInHandler(tables, accounts, grants),
+                new SignInHandler(tables, accounts, grants, InvitationCapability.reservedNames(node)),
                 sessions,
                 uses.clusterKey(),
                 uses.journal(),

@@ -64,6 +64,16 @@ final class OidcProvider {
     /** The errors that blame a code or a refresh token. Glewlwyd sends the second. */
     private static final Set<String> GRANT_ERRORS = Set.of("invalid_grant", "invalid_code");
 
+    /** The errors that say nothing about a person, because they blame the client's registration or the provider's condition. */
+    private static final Set<String> IMPERSONAL_ERRORS = Set.of(
+            "invalid_client",
+            "unauthorized_client",
+            "unsupported_grant_type",
+            "invalid_scope",
+            "server_error",
+            "temporarily_unavailable",
+            "slow_down");
+
     /** Signatures with a public key. An ID token that is unsigned, or signed with the client secret, is refused. */
     private static final Set<JWSAlgorithm> ALGORITHMS = Stream.of(JWSAlgorithm.Family.RSA, JWSAlgorithm.Family.EC)
             .flatMap(Set::stream)
@@ -238,13 +248,28 @@ final class OidcProvider {
         if (response.indicatesSuccess()) {
             return parseTokens(response).getOIDCTokens();
         }
-        // Glewlwyd answers an invalid token and a wrong client secret alike. A wrong secret must not suspend everybody.
-        String error = errorCode(response);
-        boolean unexplained = response.getStatusCode() == HTTPResponse.SC_BAD_REQUEST && error.isEmpty();
+        // Some providers answer a refused token and a wrong client secret alike, and that must suspend nobody.
         throw refusal(
                 response,
-                GRANT_ERRORS.contains(error) || (unexplained && blamesInventedCode(refresh.redirectUri())),
+                GRANT_ERRORS.contains(errorCode(response))
+                        || (mayBlamePerson(response) && blamesInventedCode(refresh.redirectUri())),
                 "refresh token");
+    }
+
+    /**
+     * Providers refuse a person with many codes besides {@code invalid_grant}, so every code counts that has no other
+     * meaning. Entra ID sends {@code interaction_required}, and Glewlwyd sends none. Dex sends {@code invalid_request}, with
+     * status 500 if its own directory no longer has the person.
+     */
+    private static boolean mayBlamePerson(HTTPResponse response) {
+        String error = errorCode(response);
+        return !IMPERSONAL_ERRORS.contains(error)
+                && switch (response.getStatusCode()) {
+                    case HTTPResponse.SC_BAD_REQUEST -> true;
+                    case HTTPResponse.SC_UNAUTHORIZED, HTTPResponse.SC_FORBIDDEN -> !error.isEmpty();
+                    case HTTPResponse.SC_SERVER_ERROR -> error.equals("invalid_request");
+                    default -> false;
+                };
     }
 
     /**

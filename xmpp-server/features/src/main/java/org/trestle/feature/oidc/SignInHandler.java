@@ -4,6 +4,7 @@ import com.nimbusds.openid.connect.sdk.OIDCTokenResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,8 +26,11 @@ final class SignInHandler {
     private final ReplicatedAccountStore accounts;
     private final IdentityLinkStore links;
     private final GrantStore grants;
+    private final Predicate<String> reserved;
 
-    SignInHandler(Tables tables, ReplicatedAccountStore accounts, GrantStore grants) {
+    /** @param reserved tests whether an invitation reserves a bare JID */
+    SignInHandler(Tables tables, ReplicatedAccountStore accounts, GrantStore grants, Predicate<String> reserved) {
+        this.reserved = reserved;
         this.tables = tables;
         this.accounts = accounts;
         this.links = new IdentityLinkStore(tables);
@@ -152,6 +156,11 @@ final class SignInHandler {
         String jid = claims.newAccount(settings);
         if (accounts.hasExternalSource(settings.domain())) {
             throw new SignInFailure(Reason.TAKEN, settings.domain() + " takes its accounts from an LDAP directory");
+        }
+        if (!accounts.exists(jid) && reserved.test(jid)) {
+            throw new SignInFailure(
+                    Reason.TAKEN,
+                    "an invitation reserves the name " + jid + "; \"xmpp invite revoke " + jid + "\" releases it");
         }
         return jid;
     }

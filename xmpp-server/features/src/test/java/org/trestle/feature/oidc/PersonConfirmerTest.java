@@ -17,7 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.cluster.api.Cluster;
@@ -96,6 +98,51 @@ final class PersonConfirmerTest extends SignInFixture {
 
         provider.people.remove("s1");
         assertEquals(Outcome.SUSPENDED, check(ALICE, Mode.NOW), "one person among many has left");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "400, invalid_request, SUSPENDED",
+        "500, invalid_request, SUSPENDED",
+        "400, interaction_required, SUSPENDED",
+        "401, login_required, SUSPENDED",
+        "403, access_denied, SUSPENDED",
+        "400, a_code_of_its_own, SUSPENDED",
+        "400, unauthorized_client, FAILED",
+        "400, temporarily_unavailable, FAILED",
+        "429, too_many_requests, FAILED",
+        "500, unknown_error, FAILED"
+    })
+    void everyErrorWithoutAnotherMeaningRefusesThePerson(int status, String error, Outcome expected) throws Exception {
+        provider.refusal = Map.entry(status, error);
+        signIn("s1");
+        provider.people.remove("s1");
+        assertEquals(expected, confirm());
+        assertEquals(expected == Outcome.SUSPENDED, suspended());
+    }
+
+    @Test
+    void aMassRefusalWithAnotherErrorIsHeld() throws Exception {
+        provider.refusal = Map.entry(500, "invalid_request");
+        person("s2", "bob", "staff");
+        signIn("s2");
+        signIn("s1");
+        provider.people.clear();
+        assertEquals(Outcome.HELD, check(ALICE, Mode.NOW));
+        assertFalse(suspended());
+    }
+
+    @Test
+    void whatAnAdministratorHasCreatedEndsWithTheRoleAtTheProvider() throws Exception {
+        person("s1", "alice", "admins");
+        signIn("s1");
+        AdministratorCredential creator = AdministratorCredential.of(tables, accounts, ALICE);
+        confirm();
+        assertFalse(creator.isRevoked(tables, accounts));
+        person("s1", "alice", "staff");
+        confirm();
+        assertTrue(creator.isRevoked(tables, accounts));
+        assertNotNull(session());
     }
 
     @Test

@@ -77,7 +77,7 @@ abstract class SignInFixture implements Timers {
         ClusterKey key = new ClusterKey(tables, random);
         return new SignInRoute(
                 providers,
-                new SignInHandler(tables, accounts, grants),
+                new SignInHandler(tables, accounts, grants, "invited@example.com"::equals),
                 new BrowserSessions(tables, accounts, grants, key),
                 key,
                 LoginListener.NONE,

@@ -43,6 +43,13 @@ import org.trestle.net.peer.ConnectionPeer;
 @Tag("selection")
 final class SignInTest extends SignInFixture {
     @Test
+    void aNameThatAnInvitationReservesIsNotTaken() throws Exception {
+        person("s2", "invited", "staff");
+        assertEquals(problem("taken"), signIn("s2"));
+        assertFalse(accounts.exists("invited@example.com"));
+    }
+
+    @Test
     void theSubjectSelectsTheAccountAndTheNameNeverDoes() throws Exception {
         assertEquals("/join", signIn("s1"));
         person("s1", "renamed", "staff");

@@ -65,6 +65,9 @@ public final class TestProvider implements AutoCloseable {
     /** Whether refusals of a refresh request have no body, as with Glewlwyd. */
     volatile boolean terse;
 
+    /** The status and the error code with which a refresh token is refused. */
+    volatile Map.Entry<Integer, String> refusal = Map.entry(400, "invalid_grant");
+
     /** Decides from the authorization request whether a code yields a refresh token. */
     volatile Predicate<Map<String, List<String>>> offline = request -> true;
 
@@ -201,6 +204,8 @@ public final class TestProvider implements AutoCloseable {
             reply(exchange, 200, tokens);
         } else if (refresh && terse) {
             exchange.sendResponseHeaders(400, -1);
+        } else if (refresh && known) {
+            reply(exchange, refusal.getKey(), Map.of("error", refusal.getValue()));
         } else {
             reply(exchange, known ? 400 : 401, Map.of("error", known ? "invalid_grant" : "invalid_client"));
         }
