@@ -14,6 +14,7 @@ import org.trestle.bridge.BridgeService;
 import org.trestle.bridge.link.NodeListFile;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.LimitOptions;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.logs.Logs;
@@ -56,6 +57,7 @@ public final class BridgeMain {
                 return 1;
             }
             Options options = ConfigFile.read(file);
+            LimitOptions.install(options);
             Logs.set(NodeConfig.Log.read(options));
             BridgeService bridge = new BridgeService(
                     BridgeConfig.read(options), defaultData(file), NodeListFile.defaultDirectory(file));

@@ -11,6 +11,7 @@ import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.certificates.PkiCommands;
 import org.trestle.admin.ssh.SshCommands;
 import org.trestle.base.budget.Limit;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.apiv1.ApiV1Commands;
@@ -347,5 +348,9 @@ public final class Capabilities {
                 .filter(Capability.AlarmType::checkedByDoctor)
                 .map(Capability.AlarmType::type)
                 .toList();
+    }
+
+    static List<LimitedRate> rates() {
+        return Limit.select(LimitedRate.class, limits());
     }
 }

@@ -13,6 +13,7 @@ import org.trestle.bridge.connector.ConnectorService;
 import org.trestle.bridge.link.NodeListFile;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.LimitOptions;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.logs.Logs;
@@ -55,6 +56,7 @@ public final class ConnectorMain {
                 return 1;
             }
             Options options = ConfigFile.read(file);
+            LimitOptions.install(options);
             Logs.set(NodeConfig.Log.read(options));
             ConnectorService connector =
                     new ConnectorService(ConnectorConfig.read(options), NodeListFile.defaultDirectory(file));

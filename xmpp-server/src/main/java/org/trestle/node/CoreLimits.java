@@ -5,7 +5,6 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.base.budget.RequestCostLimiter;
-import org.trestle.bridge.call.BridgeLimits;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.bus.FrameMemoryBudget;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
@@ -13,6 +12,7 @@ import org.trestle.net.admission.PendingConnections;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.http.WebSocketMessageAssembler;
 import org.trestle.net.peer.PeerLogLimiter;
+import org.trestle.protocol.call.BridgeRates;
 import org.trestle.runtime.logs.LogLimiter;
 import org.trestle.store.replica.ReadAccounting;
 import org.trestle.store.replica.WriteQuotas;
@@ -50,11 +50,11 @@ final class CoreLimits {
                     AttemptLimits.FAILED_LOGINS_PER_ACCOUNT,
                     AnonymousLoginLimiter.ANONYMOUS_LOGINS_PER_NETWORK,
                     AnonymousLoginLimiter.ANONYMOUS_LOGINS,
-                    BridgeLimits.BRIDGE_STANZAS,
-                    BridgeLimits.BRIDGE_INVALID_REQUESTS,
-                    BridgeLimits.CALL_BROADCASTS,
-                    BridgeLimits.CALL_CHAT_BYTES,
-                    BridgeLimits.CALL_OUTPUT_IN_BACKLOG,
+                    BridgeRates.BRIDGE_STANZAS,
+                    BridgeRates.BRIDGE_INVALID_REQUESTS,
+                    BridgeRates.CALL_BROADCASTS,
+                    BridgeRates.CALL_CHAT_BYTES,
+                    BridgeRates.CALL_OUTPUT_IN_BACKLOG,
                     ReadAccounting.STORE_READ_BYTES,
                     WriteQuotas.ARCHIVED_BYTES,
                     WriteQuotas.REPLACED_ITEM_BYTES,

@@ -109,7 +109,8 @@ final class NodeMonitoring {
                         new DrainAlarms(cluster),
                         new ResourceBudgetAlarms(
                                 config.node().name(), Capabilities::budgets, runtime.metrics, timers::nanos),
-                        new ConfiguredLimitAlarms(config.node().name(), runtime.metrics, timers::nanos),
+                        new ConfiguredLimitAlarms(
+                                config.node().name(), Capabilities.rates(), runtime.metrics, timers::nanos),
                         new BackgroundTaskAlarms(config.node().name(), runtime.metrics)),
                 timers);
         allAlarms = new AlarmCollector(alarms, cluster);

@@ -15,6 +15,7 @@ import org.trestle.operations.web.WebConfig;
 import org.trestle.operations.xmpp.XmppConfig;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.LimitOptions;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.config.OutboundHttpOptions;
@@ -44,13 +45,15 @@ record NodeOptions(
         Options source) {
 
     /**
-     * Loads the configuration, with defaults for the options that the file omits.
+     * Loads the configuration, with defaults for the options that the file omits, and applies its limits to this process.
      *
      * @param file the file, or null for defaults only
      * @param data the data directory from the command line, which overrides the file; may be null
      */
     static NodeOptions load(@Nullable Path file, @Nullable Path data) throws ConfigurationException {
         Options options = ConfigFile.read(file);
+        LimitOptions.install(options);
+        LimitOptions.checkBudgets(options, Capabilities::budgets);
         NodeOptions all = new NodeOptions(
                 NodeConfig.read(options, data),
                 ClusterConfig.read(options),

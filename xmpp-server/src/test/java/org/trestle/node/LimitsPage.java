@@ -91,30 +91,32 @@ final class LimitsPage {
         List<HeapPlan> plans = Stream.of(256L, 512L, 1024L, 4096L)
                 .map(mib -> new HeapPlan(mib << 20))
                 .toList();
-        page.row("Budget", "Limits", "MiB of a heap of 256 MiB", "512 MiB", "1 GiB", "4 GiB");
+        page.row("Budget", "Limits", "Set by", "MiB of a heap of 256 MiB", "512 MiB", "1 GiB", "4 GiB");
         for (LimitedResource resource : Capabilities.budgets()) {
             page.row(Stream.concat(
-                            Stream.of("`" + resource.id() + "`", resource.description()),
+                            Stream.of("`" + resource.id() + "`", resource.description(), setting(resource)),
                             plans.stream().map(plan -> mebibytes(resource.heapBytes(plan))))
                     .toArray(String[]::new));
         }
         page.row(Stream.concat(
-                        Stream.of("**Total**", ""),
+                        Stream.of("**Total**", "", ""),
                         plans.stream()
                                 .map(plan -> mebibytes(Capabilities.budgets().stream()
                                         .mapToLong(resource -> resource.heapBytes(plan))
                                         .sum())))
                 .toArray(String[]::new));
         page.section("Rates").text("""
-                The table gives the defaults. After a burst, the allowance returns evenly during the refill time.
+                The table gives the defaults. After a burst, the allowance returns evenly during the refill time. A refusal is counted in
+                `rate_refused_total`, and raises the alarm `limitReached`, which names the setting.
                 """);
-        page.row("Counted", "Burst", "Refill time", "At the limit");
+        page.row("Set by", "Counted", "Burst", "Refill time", "At the limit");
         for (LimitedRate rate : Limit.select(LimitedRate.class, Capabilities.limits())) {
             page.row(
+                    setting(rate),
                     rate.description(),
-                    amount(rate.limit().burst()),
-                    time(rate.limit().period()),
-                    rate.refusal());
+                    amount(rate.defaultLimit().burst()),
+                    time(rate.defaultLimit().period()),
+                    rate.refusal() + (rate.raisesAlarm() ? "" : " No alarm."));
         }
         page.section("Limits without a share per principal").text("""
                 These limits protect accounts from free identities, but do not divide the remainder evenly.
@@ -206,6 +208,12 @@ final class LimitsPage {
                 Integer.toString(policy.cost().units()));
     }
 
+    private static String setting(Limit limit) {
+        return limit.setting().startsWith("trestle.")
+                ? "`" + limit.setting() + "`"
+                : limit.setting().replace('"', '`');
+    }
+
     private static String words(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
@@ -216,11 +224,11 @@ final class LimitsPage {
     }
 
     /** Rates of bytes are declared in whole MiB, and no rate of events is that large. */
-    private static String amount(long amount) {
+    static String amount(long amount) {
         return amount % (1 << 20) == 0 ? (amount >> 20) + " MiB" : String.format(Locale.ROOT, "%,d", amount);
     }
 
-    private static String time(Duration time) {
+    static String time(Duration time) {
         long seconds = time.toSeconds();
         if (time.toMillisPart() != 0) {
             return time.toMillis() + " ms";

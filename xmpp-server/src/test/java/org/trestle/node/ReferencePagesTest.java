@@ -7,6 +7,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +20,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
-import org.trestle.admin.capability.Capability;
 import org.trestle.admin.manual.OptionReference;
 import org.trestle.admin.web.api.CommandRoute;
 import org.trestle.feature.apiv1.ApiV1Operation;
@@ -121,19 +121,19 @@ final class ReferencePagesTest {
                 .findFirst()
                 .orElseThrow();
         String expected = Files.readString(file);
-        for (Capability capability : Capabilities.declarations()) {
-            for (String section : capability.optionSections()) {
-                String opening = section.lines()
-                        .filter(line -> line.endsWith("{"))
-                        .findFirst()
-                        .orElseThrow();
-                String text = section.indent(2).replaceAll("(?m) +$", "");
-                Matcher present = Pattern.compile("(?m)(^  #.*\\n)*^  " + Pattern.quote(opening) + "\\n(?s:.*?)^  }\\n")
-                        .matcher(expected);
-                expected = present.find()
-                        ? present.replaceFirst(Matcher.quoteReplacement(text))
-                        : expected.substring(0, expected.lastIndexOf('}')) + "\n" + text + "}\n";
-            }
+        List<String> sections = new ArrayList<>(LimitOptionSections.generate());
+        Capabilities.declarations().forEach(capability -> sections.addAll(capability.optionSections()));
+        for (String section : sections) {
+            String opening = section.lines()
+                    .filter(line -> line.endsWith("{"))
+                    .findFirst()
+                    .orElseThrow();
+            String text = section.indent(2).replaceAll("(?m) +$", "");
+            Matcher present = Pattern.compile("(?m)(^  #.*\\n)*^  " + Pattern.quote(opening) + "\\n(?s:.*?)^  }\\n")
+                    .matcher(expected);
+            expected = present.find()
+                    ? present.replaceFirst(Matcher.quoteReplacement(text))
+                    : expected.substring(0, expected.lastIndexOf('}')) + "\n" + text + "}\n";
         }
         if (System.getProperty("trestle.golden", "").equals("write")) {
             Files.writeString(file, expected);

@@ -103,7 +103,14 @@ public final class PeerTransportNodeBus implements NodeBus {
             LongSupplier position,
             Timers timers,
             MeterRegistry metrics) {
-        this(transport, members, epoch, position, timers, NodeMemory.directPercent(DIRECT_MEMORY_PERCENT), metrics);
+        this(
+                transport,
+                members,
+                epoch,
+                position,
+                timers,
+                FrameMemoryBudget.BUS_FRAMES.configuredOr(NodeMemory.directPercent(DIRECT_MEMORY_PERCENT)),
+                metrics);
     }
 
     /** @param maxBytes the limit of all frames that are kept for other nodes */

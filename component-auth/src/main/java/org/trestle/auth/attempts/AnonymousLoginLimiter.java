@@ -15,15 +15,17 @@ import org.trestle.base.budget.RateLimit;
  */
 public final class AnonymousLoginLimiter {
     public static final LimitedRate ANONYMOUS_LOGINS_PER_NETWORK = new LimitedRate(
-            "anonymous-logins-per-network",
-            RateLimit.oneEvery(Duration.ofMillis(50), 2000),
-            "Anonymous logins per network",
-            "The login is refused.");
+                    "anonymous-logins-per-network",
+                    RateLimit.oneEvery(Duration.ofMillis(50), 2000),
+                    "Anonymous logins per network",
+                    "The login is refused.")
+            .setBy("trestle.limits.anonymous-logins.per-address");
     public static final LimitedRate ANONYMOUS_LOGINS = new LimitedRate(
-            "anonymous-logins",
-            RateLimit.oneEvery(Duration.ofMillis(5), 5000),
-            "Anonymous logins per node. The clients of one edge may use half.",
-            "The login is refused.");
+                    "anonymous-logins",
+                    RateLimit.oneEvery(Duration.ofMillis(5), 5000),
+                    "Anonymous logins per node. The clients of one edge may use half.",
+                    "The login is refused.")
+            .setBy("trestle.limits.anonymous-logins.per-node");
 
     private static final String NODE_KEY = "";
     private final KeyedRateLimiter addresses;
@@ -45,9 +47,11 @@ public final class AnonymousLoginLimiter {
 
     /** Creates a limiter. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */
     public AnonymousLoginLimiter(Limits limits, LongSupplier nanoTime) {
-        this.addresses = new KeyedRateLimiter(limits.perAddress().rateLimit(), nanoTime);
-        this.edges = new KeyedRateLimiter(limits.perNode().rateLimit().times(0.5), nanoTime);
-        this.all = new KeyedRateLimiter(limits.perNode().rateLimit(), nanoTime);
+        this.addresses = new KeyedRateLimiter(
+                ANONYMOUS_LOGINS_PER_NETWORK, limits.perAddress().rateLimit(), nanoTime);
+        this.edges = new KeyedRateLimiter(
+                ANONYMOUS_LOGINS, limits.perNode().rateLimit().times(0.5), nanoTime);
+        this.all = new KeyedRateLimiter(ANONYMOUS_LOGINS, limits.perNode().rateLimit(), nanoTime);
     }
 
     /** Counts one login. Returns false and counts nothing if a limit is exceeded. */

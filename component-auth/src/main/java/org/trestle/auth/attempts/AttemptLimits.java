@@ -21,20 +21,23 @@ public record AttemptLimits(
         LoginFailureRateLimit perAccount,
         int remembered) {
     public static final LimitedRate FAILED_LOGINS_PER_NETWORK = new LimitedRate(
-            "failed-logins-per-network",
-            RateLimit.oneEvery(Duration.ofSeconds(10), 50),
-            "Failed logins per network. All networks behind one edge together may have 100 times as many.",
-            "The login is refused with a temporary error.");
+                    "failed-logins-per-network",
+                    RateLimit.oneEvery(Duration.ofSeconds(10), 50),
+                    "Failed logins per network. All networks behind one edge together may have 100 times as many.",
+                    "The login is refused with a temporary error.")
+            .setBy("trestle.limits.failed-logins.per-address");
     public static final LimitedRate FAILED_LOGINS_PER_PAIR = new LimitedRate(
-            "failed-logins-per-pair",
-            RateLimit.oneEvery(Duration.ofMinutes(1), 10),
-            "Failed logins for one account from one network",
-            "The login is refused with a temporary error.");
+                    "failed-logins-per-pair",
+                    RateLimit.oneEvery(Duration.ofMinutes(1), 10),
+                    "Failed logins for one account from one network",
+                    "The login is refused with a temporary error.")
+            .setBy("trestle.limits.failed-logins.per-account-and-address");
     public static final LimitedRate FAILED_LOGINS_PER_ACCOUNT = new LimitedRate(
-            "failed-logins-per-account",
-            RateLimit.oneEvery(Duration.ofMinutes(1), 100),
-            "Failed logins per account",
-            "Each network may fail only once for this account.");
+                    "failed-logins-per-account",
+                    RateLimit.oneEvery(Duration.ofMinutes(1), 100),
+                    "Failed logins per account",
+                    "Each network may fail only once for this account.")
+            .setBy("trestle.limits.failed-logins.per-account");
 
     public static final AttemptLimits DEFAULT = new AttemptLimits(
             LoginFailureRateLimit.of(FAILED_LOGINS_PER_NETWORK),

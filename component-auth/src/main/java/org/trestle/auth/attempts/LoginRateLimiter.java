@@ -89,6 +89,7 @@ public final class LoginRateLimiter {
         public boolean tryAcquire(String jid) {
             if (!addresses.admits(address, 1) || (edge != null && !edges.admits(edge, 1))) {
                 refusedAddresses.increment();
+                AttemptLimits.FAILED_LOGINS_PER_NETWORK.recordRefusal();
                 return false;
             }
             // While the account is under attack, the attempt needs a full bucket: the pair may have no failure yet.

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.LimitOptions;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.relay.TurnConfig;
@@ -19,6 +20,7 @@ public record EdgeOptions(NodeConfig node, EdgeConfig edge, TurnConfig turn, Map
     /** Loads the configuration, with defaults for the options that the file omits. */
     public static EdgeOptions load(Path file) throws ConfigurationException {
         Options options = ConfigFile.read(file);
+        LimitOptions.install(options);
         return new EdgeOptions(
                 NodeConfig.read(options, null), EdgeConfig.read(options), TurnOptions.read(options), options.given());
     }

@@ -27,6 +27,7 @@ public final class KeyedRateLimiter {
     /** Bounds a bucket's debt, so that sums of times cannot overflow. */
     private static final long MAX_DEBT_NANOS = Long.MAX_VALUE / 4;
 
+    private final @Nullable LimitedRate declaration;
     private final RateLimit limit;
     private final long periodNanos;
     private final double nanosPerUnit;
@@ -56,21 +57,35 @@ public final class KeyedRateLimiter {
 
     /** Creates a limiter with the declared limit. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */
     public KeyedRateLimiter(LimitedRate rate, LongSupplier nanoTime) {
-        this(rate.limit(), nanoTime);
+        this(rate, rate.limit(), nanoTime);
     }
 
-    /** Creates a limiter with a limit that is configured, or derived from a declared one. */
+    /** Creates a limiter whose refusals count for {@code rate}, with a limit that is derived from it or set elsewhere. */
+    public KeyedRateLimiter(LimitedRate rate, RateLimit limit, LongSupplier nanoTime) {
+        this(rate, limit, MAX_KEYS, nanoTime);
+    }
+
+    public KeyedRateLimiter(LimitedRate rate, RateLimit limit, int maxKeys, LongSupplier nanoTime) {
+        this(rate, limit, maxKeys, nanoTime, null);
+    }
+
+    /** Creates a limiter whose caller reports the refusals. */
     public KeyedRateLimiter(RateLimit limit, LongSupplier nanoTime) {
         this(limit, MAX_KEYS, nanoTime);
     }
 
     /** Creates a limiter that tracks at most {@code maxKeys} keys, or fewer if the heap is small. */
     public KeyedRateLimiter(RateLimit limit, int maxKeys, LongSupplier nanoTime) {
-        this(limit, maxKeys, nanoTime, null);
+        this(null, limit, maxKeys, nanoTime, null);
     }
 
     private KeyedRateLimiter(
-            RateLimit limit, int maxKeys, LongSupplier nanoTime, @Nullable KeyedRateLimiter classTotals) {
+            @Nullable LimitedRate declaration,
+            RateLimit limit,
+            int maxKeys,
+            LongSupplier nanoTime,
+            @Nullable KeyedRateLimiter classTotals) {
+        this.declaration = declaration;
         this.limit = limit;
         this.periodNanos = limit.period().toNanos();
         this.nanosPerUnit = (double) periodNanos / limit.burst();
@@ -85,11 +100,21 @@ public final class KeyedRateLimiter {
      * consumers are refused first: a principal is refused once it has used more than remains of the total.
      */
     public KeyedRateLimiter withClassTotal(RateLimit total) {
-        return new KeyedRateLimiter(limit, maxKeys, nanoTime, new KeyedRateLimiter(total, nanoTime));
+        return new KeyedRateLimiter(
+                declaration,
+                limit,
+                maxKeys,
+                nanoTime,
+                new KeyedRateLimiter(declaration, total, MAX_KEYS, nanoTime, null));
     }
 
     public RateLimit limit() {
         return limit;
+    }
+
+    /** Returns how many keys this limiter tracks at most. */
+    public int maxKeys() {
+        return maxKeys;
     }
 
     // The methods below charge a principal: each of its payers, and the total of its class.
@@ -97,6 +122,7 @@ public final class KeyedRateLimiter {
     /** Takes {@code amount} units. Returns false, and takes nothing, if any of the principal's buckets has too few. */
     public boolean tryAcquire(Principal principal, long amount) {
         if (exceedsShareOfTotal(principal)) {
+            recordRefusal();
             return false;
         }
         List<String> payers = principal.payers();
@@ -180,7 +206,17 @@ public final class KeyedRateLimiter {
 
     /** Takes {@code amount} units. Returns false, and takes nothing, if the key's bucket has too few. */
     public boolean tryAcquire(String key, long amount) {
-        return add(key, amount, periodNanos);
+        boolean admitted = add(key, amount, periodNanos);
+        if (!admitted) {
+            recordRefusal();
+        }
+        return admitted;
+    }
+
+    private void recordRefusal() {
+        if (declaration != null) {
+            declaration.recordRefusal();
+        }
     }
 
     /** Takes one unit until the reservation is refunded. Returns null if the limit is reached. */

@@ -2,9 +2,15 @@ package org.trestle.base.budget;
 
 import java.util.List;
 
-/** A budget or a rate. Its capability declares it, and {@code docs/reference/limits.md} is generated from those declarations. */
+/** A budget or a rate. Its option, its alarm and its row in {@code docs/reference/limits.md} follow from its declaration. */
 public sealed interface Limit permits LimitedResource, LimitedRate {
     String id();
+
+    /** Returns the option that changes this limit, or a phrase for what does, with commands in double quotes. */
+    String setting();
+
+    /** Returns whether {@link #setting} is an option that is generated from this declaration. */
+    boolean hasGeneratedOption();
 
     /** Returns the limits of one kind. */
     static <L extends Limit> List<L> select(Class<L> kind, List<Limit> limits) {

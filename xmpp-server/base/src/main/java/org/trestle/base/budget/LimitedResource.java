@@ -1,6 +1,7 @@
 package org.trestle.base.budget;
 
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** A resource that has a node-wide {@link ResourceBudget}. Each is a constant of the class that charges it. */
 public final class LimitedResource implements Limit {
@@ -21,21 +22,29 @@ public final class LimitedResource implements Limit {
     private final String description;
     private final String remedy;
     private final ToLongFunction<HeapPlan> heap;
+    private final @Nullable String otherSetting;
 
-    private LimitedResource(String id, Unit unit, String description, String remedy, ToLongFunction<HeapPlan> heap) {
+    private LimitedResource(
+            String id,
+            Unit unit,
+            String description,
+            String remedy,
+            ToLongFunction<HeapPlan> heap,
+            @Nullable String otherSetting) {
         this.id = id;
         this.unit = unit;
         this.description = description;
         this.remedy = remedy;
         this.heap = heap;
+        this.otherSetting = otherSetting;
     }
 
     public static LimitedResource bytes(String id, String description, String remedy) {
-        return new LimitedResource(id, Unit.BYTES, description, remedy, plan -> 0);
+        return new LimitedResource(id, Unit.BYTES, description, remedy, plan -> 0, null);
     }
 
     public static LimitedResource count(String id, String description, String remedy) {
-        return new LimitedResource(id, Unit.COUNT, description, remedy, plan -> 0);
+        return new LimitedResource(id, Unit.COUNT, description, remedy, plan -> 0, null);
     }
 
     /** Returns this resource with a {@linkplain HeapPlan#share share} of the heap. */
@@ -44,7 +53,27 @@ public final class LimitedResource implements Limit {
     }
 
     public LimitedResource withHeap(ToLongFunction<HeapPlan> size) {
-        return new LimitedResource(id, unit, description, remedy, size);
+        return new LimitedResource(id, unit, description, remedy, size, otherSetting);
+    }
+
+    /** Returns this resource with an existing {@linkplain #setting setting} in place of a generated option. */
+    public LimitedResource setBy(String setting) {
+        return new LimitedResource(id, unit, description, remedy, heap, setting);
+    }
+
+    @Override
+    public String setting() {
+        return otherSetting == null ? LimitOverrides.BUDGETS_SECTION + "." + id : otherSetting;
+    }
+
+    @Override
+    public boolean hasGeneratedOption() {
+        return otherSetting == null;
+    }
+
+    /** Returns the value of the generated option, or {@code derived} if it is not set. */
+    public long configuredOr(long derived) {
+        return LimitOverrides.installed().budgets().getOrDefault(id, derived);
     }
 
     /** Returns the value of the {@code budget} tag in metrics. The value must not change after it has been published in a release. */
@@ -55,12 +84,17 @@ public final class LimitedResource implements Limit {
 
     /** Returns the heap that this budget may hold on this node. */
     public long heapBytes() {
-        return heapBytes(HeapPlan.OF_THIS_NODE);
+        return configuredOr(heapBytes(HeapPlan.OF_THIS_NODE));
     }
 
     /** Returns the heap that this budget may hold, or 0 if it has no heap of its own. */
     public long heapBytes(HeapPlan plan) {
         return heap.applyAsLong(plan);
+    }
+
+    /** Returns whether the generated option is a size. It is for a count too, if that is derived from a share of the heap. */
+    public boolean isSetAsSize() {
+        return unit == Unit.BYTES || heapBytes(HeapPlan.OF_THIS_NODE) > 0;
     }
 
     public Unit unit() {
@@ -74,7 +108,7 @@ public final class LimitedResource implements Limit {
 
     /** Returns what an operator should do when the budget is exhausted. Commands are in double quotes. */
     public String remedy() {
-        return remedy;
+        return hasGeneratedOption() ? remedy + "; the option " + setting() + " sets this budget" : remedy;
     }
 
     @Override

@@ -9,7 +9,7 @@ public final class RequestCostLimiter {
     public static final LimitedRate REQUEST_UNITS = new LimitedRate(
             "request-units",
             new RateLimit(300_000, Duration.ofSeconds(30)),
-            "Units of the [requests](#requests) of a principal. Each class of free identities may use four times as many.",
+            "Units of the requests of a principal. Each class of free identities may use four times as many.",
             "`resource-constraint`, or status 429.");
 
     /** The text of the error for a request that is refused. */

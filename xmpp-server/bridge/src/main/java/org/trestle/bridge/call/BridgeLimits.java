@@ -1,46 +1,24 @@
 package org.trestle.bridge.call;
 
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.Principal;
-import org.trestle.base.budget.RateLimit;
 import org.trestle.bridge.link.BridgeClusterLink;
+import org.trestle.protocol.call.BridgeRates;
 import org.trestle.protocol.jid.Jid;
 
 /**
  * The bridge's rate limits. Input is charged to the sender's account. Output is charged to the space, by its size,
  * because all calls share one queue to the nodes and guest accounts cost nothing.
  */
-public final class BridgeLimits {
-    public static final LimitedRate BRIDGE_STANZAS = new LimitedRate(
-            "bridge-stanzas",
-            RateLimit.oneEvery(Duration.ofMillis(20), 1000),
-            "Stanzas to a call bridge per account. An IQ to another participant counts once more for each KiB.",
-            "The stanza is dropped.");
-    public static final LimitedRate BRIDGE_INVALID_REQUESTS = new LimitedRate(
-            "bridge-invalid-requests",
-            RateLimit.oneEvery(Duration.ofSeconds(6), 10),
-            "Invalid tickets, names, session descriptions and moderation requests per account at a call bridge",
-            "All requests of the account except pings get `policy-violation`.");
-    public static final LimitedRate CALL_BROADCASTS = new LimitedRate(
-            "call-broadcasts",
-            RateLimit.oneEvery(Duration.ofMillis(500), 40),
-            "Presence, chat, moderation and invitation requests per account at a call bridge",
-            "`policy-violation`.");
-    public static final LimitedRate CALL_CHAT_BYTES = new LimitedRate(
-            "call-chat-bytes",
-            new RateLimit(2 << 20, Duration.ofSeconds(16)),
-            "Bytes of chat that a call bridge sends for one space, counting every copy",
-            "`policy-violation`.");
-    public static final LimitedRate CALL_OUTPUT_IN_BACKLOG = new LimitedRate(
-            "call-output-in-backlog",
-            new RateLimit(32 << 10, Duration.ofSeconds(1)),
-            "Bytes of chat, presence and forwarded IQs per space, while more than 2 MiB of the call bridge's output is unacknowledged",
-            "`policy-violation`.");
-
-    /** While more than this is unacknowledged, each space may add only {@link #CALL_OUTPUT_IN_BACKLOG}. */
+final class BridgeLimits {
+    /** While more than this is unacknowledged, each space may add only {@link BridgeRates#CALL_OUTPUT_IN_BACKLOG}. */
     static final int BACKLOG_BYTES = 2 << 20;
 
     /** The rest of the queue is kept for heartbeats, pings, arrivals and departures. */
@@ -55,14 +33,16 @@ public final class BridgeLimits {
     private final KeyedRateLimiter invalid;
     private final KeyedRateLimiter chatBytes;
     private final KeyedRateLimiter bytesInBacklog;
+    private final Map<LimitedRate, Long> reportedRefusals = new HashMap<>();
 
     BridgeLimits(BridgeClusterLink link, LongSupplier nanoTime) {
         this.link = link;
-        this.stanzas = new KeyedRateLimiter(BRIDGE_STANZAS, nanoTime);
-        this.broadcasts = new KeyedRateLimiter(CALL_BROADCASTS, nanoTime);
-        this.invalid = new KeyedRateLimiter(BRIDGE_INVALID_REQUESTS, nanoTime);
-        this.chatBytes = new KeyedRateLimiter(CALL_CHAT_BYTES, nanoTime);
-        this.bytesInBacklog = new KeyedRateLimiter(CALL_OUTPUT_IN_BACKLOG, nanoTime);
+        BridgeRates.ALL.forEach(rate -> reportedRefusals.put(rate, rate.refusals()));
+        this.stanzas = new KeyedRateLimiter(BridgeRates.BRIDGE_STANZAS, nanoTime);
+        this.broadcasts = new KeyedRateLimiter(BridgeRates.CALL_BROADCASTS, nanoTime);
+        this.invalid = new KeyedRateLimiter(BridgeRates.BRIDGE_INVALID_REQUESTS, nanoTime);
+        this.chatBytes = new KeyedRateLimiter(BridgeRates.CALL_CHAT_BYTES, nanoTime);
+        this.bytesInBacklog = new KeyedRateLimiter(BridgeRates.CALL_OUTPUT_IN_BACKLOG, nanoTime);
     }
 
     boolean admitsStanza(Jid sender, int weight) {
@@ -78,7 +58,24 @@ public final class BridgeLimits {
     }
 
     boolean hasSentTooManyInvalid(Jid sender) {
-        return !invalid.admits(key(sender), 1);
+        boolean refused = !invalid.admits(key(sender), 1);
+        if (refused) {
+            BridgeRates.BRIDGE_INVALID_REQUESTS.recordRefusal();
+        }
+        return refused;
+    }
+
+    /** Returns the IDs of the rates that have refused requests since the last call, separated by spaces, or null. */
+    @Nullable
+    String pollReachedRates() {
+        List<String> reached = new ArrayList<>();
+        for (LimitedRate rate : BridgeRates.ALL) {
+            Long refusals = rate.refusals();
+            if (!refusals.equals(reportedRefusals.put(rate, refusals))) {
+                reached.add(rate.id());
+            }
+        }
+        return reached.isEmpty() ? null : String.join(" ", reached);
     }
 
     /** Charges a call for a chat message to all its participants. */

@@ -212,6 +212,7 @@ public final class CallRegistry {
                 .attribute("instance", instance)
                 .attribute("site", link.site())
                 .attribute("warning", warning)
+                .attribute("reached-rates", limits.pollReachedRates())
                 .attribute("media", backend.mode())
                 .attribute("capacity", String.valueOf(backend.capacity()));
         for (HostedCall call : listed) {

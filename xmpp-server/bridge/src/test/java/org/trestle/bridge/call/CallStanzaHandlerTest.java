@@ -14,6 +14,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
+import org.trestle.protocol.call.BridgeRates;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -231,7 +232,7 @@ final class CallStanzaHandlerTest {
                 List.of("bob to bob"),
                 call.chat("bob", "1", "hello").stream().map(ScriptedCall::route).toList());
         assertEquals("bad-request", condition(call.chat("bob", "2", "x".repeat(CallStanzaHandler.MAX_CHAT_CHARS + 1))));
-        for (int i = 0; i < BridgeLimits.CALL_BROADCASTS.limit().burst(); i++) {
+        for (int i = 0; i < BridgeRates.CALL_BROADCASTS.limit().burst(); i++) {
             call.chat("bob", "flood" + i, "again");
         }
         assertEquals("policy-violation", condition(call.chat("bob", "3", "again")));

@@ -15,7 +15,7 @@ public record MemoryLimits(long sessions, long output, long replicas, long routi
     /** The default limits, which are derived from this JVM's heap and direct memory. */
     public static final MemoryLimits DEFAULT = new MemoryLimits(
             SessionBudgets.SESSION_MEMORY.heapBytes(),
-            NodeMemory.directPercent(18),
+            SessionBudgets.SESSION_OUTPUT.configuredOr(NodeMemory.directPercent(18)),
             SessionBudgets.SESSION_REPLICAS.heapBytes(),
             SessionBudgets.ROUTING_QUEUES.heapBytes(),
             SessionBudgets.PRESENCE_TRACKING.heapBytes());

@@ -15,6 +15,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
@@ -29,6 +30,7 @@ import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.protocol.call.BridgeRates;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.call.Seat;
 import org.trestle.protocol.jid.DomainJid;
@@ -94,6 +96,7 @@ final class CallBridgeRequestHandler {
                 running.add(attribute(call, "id", WORD));
             }
             heartbeats.received(host);
+            recordReachedRates(element.attribute("reached-rates"));
             // If the bridge reports a call that this node does not know, catch up with the replicated log first.
             // Another node may have just started that call, and the answer must not tell the bridge that it has ended.
             CompletionStage<Void> current = hostedBy(domain).stream()
@@ -143,6 +146,11 @@ final class CallBridgeRequestHandler {
                         .map(CompletionStage::toCompletableFuture)
                         .toArray(CompletableFuture<?>[]::new))
                 .exceptionally(failure -> null);
+    }
+
+    private static void recordReachedRates(@Nullable String ids) {
+        List<String> reached = ids == null ? List.of() : List.of(ids.split(" "));
+        BridgeRates.ALL.stream().filter(rate -> reached.contains(rate.id())).forEach(LimitedRate::recordRefusal);
     }
 
     private List<LiveCall> hostedBy(String domain) {

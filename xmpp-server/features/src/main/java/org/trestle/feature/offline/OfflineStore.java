@@ -37,9 +37,10 @@ import org.trestle.xmpp.endpoint.StanzaSource;
  */
 public final class OfflineStore {
     public static final LimitedResource OFFLINE_ANONYMOUS = LimitedResource.bytes(
-            "offline-anonymous",
-            "offline messages of anonymous users and guests",
-            "wait for the recipients to log in, or " + LimitedResource.MORE_HEAP);
+                    "offline-anonymous",
+                    "offline messages of anonymous users and guests",
+                    "wait for the recipients to log in, or " + LimitedResource.MORE_HEAP)
+            .setBy(StateBudgets.SETTING);
 
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "offline";
 

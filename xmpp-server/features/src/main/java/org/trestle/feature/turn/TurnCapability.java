@@ -10,6 +10,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.runtime.relay.RelayHeapLimit;
 
 /** Registers the commands, tables and metrics of the TURN relay with the node. {@link TurnService} runs the relay. */
 public final class TurnCapability {
@@ -40,7 +41,8 @@ public final class TurnCapability {
             .metric(
                     "turn.sockets",
                     "Events on the relay's sockets, such as refused connections and lost datagrams, by `event`.")
-            .limits(() -> List.of(TurnMeters.TURN_CONNECTIONS, TurnMeters.TURN_BUFFERS, TurnMeters.TURN_ALLOCATIONS))
+            .limits(() ->
+                    List.of(TurnMeters.TURN_CONNECTIONS, RelayHeapLimit.TURN_BUFFERS, TurnMeters.TURN_ALLOCATIONS))
             .build();
 
     private TurnCapability() {}

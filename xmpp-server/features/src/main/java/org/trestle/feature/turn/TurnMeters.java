@@ -25,13 +25,14 @@ import org.trestle.turn.relay.Transport;
 /** Exposes the relay's counters as meters. The counters restart at zero when the relay restarts. */
 public final class TurnMeters implements AutoCloseable {
     public static final LimitedResource TURN_CONNECTIONS = LimitedResource.count(
-            "turn-connections",
-            "TURN connections",
-            "raise trestle.turn.limits.connections, or " + LimitedResource.HOSTILE_PEERS);
-    public static final LimitedResource TURN_BUFFERS =
-            LimitedResource.bytes("turn-buffers", "the buffers of TURN connections", LimitedResource.HOSTILE_PEERS);
+                    "turn-connections",
+                    "TURN connections",
+                    "raise trestle.turn.limits.connections, or " + LimitedResource.HOSTILE_PEERS)
+            .setBy("trestle.turn.limits.connections");
+
     public static final LimitedResource TURN_ALLOCATIONS = LimitedResource.count(
-            "turn-allocations", "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays");
+                    "turn-allocations", "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays")
+            .setBy("trestle.turn.quotas.allocations");
 
     private final TurnService turn;
     private final MeterRegistry registry;
@@ -80,7 +81,7 @@ public final class TurnMeters implements AutoCloseable {
                 limits.maxConnections(),
                 NetCounters.Count.REFUSED_TOTAL,
                 NetCounters.Count.DISPLACED);
-        budget(TURN_BUFFERS, turn::bufferedBytes, limits.bufferBytes(), NetCounters.Count.SHED);
+        budget(RelayHeapLimit.TURN_BUFFERS, turn::bufferedBytes, limits.bufferBytes(), NetCounters.Count.SHED);
         budget(
                 TURN_ALLOCATIONS,
                 () -> Arrays.stream(Transport.values())

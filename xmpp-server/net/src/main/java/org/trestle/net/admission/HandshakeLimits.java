@@ -41,10 +41,9 @@ public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
                 Math.min(
                         PendingConnections.PENDING_CONNECTIONS.heapBytes() / HEAP_BYTES_PER_CONNECTION,
                         NodeMemory.directPercent(12) / DIRECT_BYTES_PER_CONNECTION));
-        return new HandshakeLimits(
-                Math.min(256 * processors, pending / 4),
-                4 * processors,
-                Math.min(256 * processors, pending / 4),
-                pending);
+        // Half of the budget is for logins in progress, and half for those that wait.
+        long budget = ConcurrentHandshakeLimiter.HANDSHAKES.configuredOr(2L * Math.min(256 * processors, pending / 4));
+        int half = (int) Math.min(budget / 2, pending);
+        return new HandshakeLimits(half, 4 * processors, half, pending);
     }
 }

@@ -35,8 +35,8 @@ public record ConnectionResourceBudgets(
     public static ConnectionResourceBudgets ofNode(MeterRegistry registry) {
         return of(
                 Math.min(INPUT_BUFFERS.heapBytes(), NodeMemory.directPercent(10)),
-                NodeMemory.directPercent(10),
-                NodeMemory.heapPercent(100) / HEAP_BYTES_PER_HTTP_CONNECTION,
+                UNREAD_RESPONSES.configuredOr(NodeMemory.directPercent(10)),
+                HTTP_CONNECTIONS.configuredOr(NodeMemory.heapPercent(100) / HEAP_BYTES_PER_HTTP_CONNECTION),
                 registry);
     }
 

@@ -13,10 +13,11 @@ import org.trestle.base.budget.RateLimit;
  */
 public final class PeerLogLimiter {
     public static final LimitedRate PEER_LOG_LINES = new LimitedRate(
-            "peer-log-lines",
-            new RateLimit(1, Duration.ofMinutes(1)),
-            "Log lines of one kind about one network. Each listener writes 20 times as many about all networks.",
-            "The line is omitted.");
+                    "peer-log-lines",
+                    new RateLimit(1, Duration.ofMinutes(1)),
+                    "Log lines of one kind about one network. Each listener writes 20 times as many about all networks.",
+                    "The line is omitted.")
+            .withoutAlarm();
 
     static final int MAX_ADDRESSES_PER_INTERVAL = 20;
     private static final int MAX_TRACKED_ADDRESSES = 256;
@@ -28,7 +29,7 @@ public final class PeerLogLimiter {
     }
 
     PeerLogLimiter(LongSupplier nanos) {
-        lines = new KeyedRateLimiter(PEER_LOG_LINES.limit(), MAX_TRACKED_ADDRESSES, nanos)
+        lines = new KeyedRateLimiter(PEER_LOG_LINES, PEER_LOG_LINES.limit(), MAX_TRACKED_ADDRESSES, nanos)
                 .withClassTotal(PEER_LOG_LINES.limit().times(MAX_ADDRESSES_PER_INTERVAL));
     }
 

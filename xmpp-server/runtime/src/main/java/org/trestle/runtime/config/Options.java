@@ -185,6 +185,11 @@ public final class Options {
         return tls;
     }
 
+    /** Returns the names of the options in a section, without the section's name. */
+    Set<String> namesIn(String section) {
+        return config.getObject(section).keySet();
+    }
+
     public boolean flag(String name) throws ConfigurationException {
         return read(name, "true or false", () -> LenientValueParser.flag(config.getString(name)));
     }
@@ -238,7 +243,7 @@ public final class Options {
      * Returns whether the option is null in any letter case. HOCON reads NULL and Null as text, which would silently
      * become a file or host name.
      */
-    private boolean isNull(String name) {
+    boolean isNull(String name) {
         return value(name).valueType() == ConfigValueType.NULL
                 || (value(name).unwrapped() instanceof String text && text.equalsIgnoreCase("null"));
     }

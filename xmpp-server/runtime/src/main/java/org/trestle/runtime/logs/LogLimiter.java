@@ -29,20 +29,23 @@ import org.trestle.base.budget.RateLimit;
  */
 public final class LogLimiter extends TurboFilter {
     public static final LimitedRate LOG_WARNINGS = new LimitedRate(
-            "log-warnings",
-            RateLimit.oneEvery(Duration.ofSeconds(1), 50),
-            "Warnings and errors of one log statement. A stack trace counts as 10 lines.",
-            "The line is suppressed and counted.");
+                    "log-warnings",
+                    RateLimit.oneEvery(Duration.ofSeconds(1), 50),
+                    "Warnings and errors of one log statement. A stack trace counts as 10 lines.",
+                    "The line is suppressed and counted.")
+            .withoutAlarm();
     public static final LimitedRate LOG_INFO_LINES = new LimitedRate(
-            "log-info-lines",
-            RateLimit.oneEvery(Duration.ofMillis(100), 200),
-            "Lines of one log statement at level info",
-            "The line is suppressed and counted.");
+                    "log-info-lines",
+                    RateLimit.oneEvery(Duration.ofMillis(100), 200),
+                    "Lines of one log statement at level info",
+                    "The line is suppressed and counted.")
+            .withoutAlarm();
     public static final LimitedRate LOG_DEBUG_LINES = new LimitedRate(
-            "log-debug-lines",
-            RateLimit.oneEvery(Duration.ofMillis(5), 2000),
-            "Lines of one log statement at level debug",
-            "The line is suppressed and counted.");
+                    "log-debug-lines",
+                    RateLimit.oneEvery(Duration.ofMillis(5), 2000),
+                    "Lines of one log statement at level debug",
+                    "The line is suppressed and counted.")
+            .withoutAlarm();
 
     static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
 
@@ -72,7 +75,7 @@ public final class LogLimiter extends TurboFilter {
         INFO(LOG_INFO_LINES),
         DEBUG(LOG_DEBUG_LINES);
 
-        @SuppressWarnings("ImmutableEnumChecker") // LimitedRate is a record of immutable values.
+        @SuppressWarnings("ImmutableEnumChecker") // A LimitedRate changes only its count of refusals.
         final LimitedRate declaration;
 
         Rate(LimitedRate declaration) {

@@ -3,6 +3,7 @@ package org.trestle.runtime.relay;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
 import java.lang.management.ManagementFactory;
+import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.NodeMemory;
 import org.trestle.turn.net.NetLimits;
 
@@ -12,6 +13,9 @@ import org.trestle.turn.net.NetLimits;
  * Shenandoah and ZGC honor the limit; other collectors ignore it.
  */
 public final class RelayHeapLimit {
+    public static final LimitedResource TURN_BUFFERS =
+            LimitedResource.bytes("turn-buffers", "the buffers of TURN connections", LimitedResource.HOSTILE_PEERS);
+
     private static final String OPTION = "SoftMaxHeapSize";
 
     /** The heap that an idle relay needs, plus enough room for garbage to keep collection cheap. */
@@ -36,7 +40,9 @@ public final class RelayHeapLimit {
         return NetLimits.DEFAULTS
                 .withConnections((int) Math.min(configured.connections(), room), (int)
                         Math.min(configured.connectionsPerAddress(), room / 2))
-                .withMemory((int) (heap / HEAP_BYTES_PER_UNAUTHENTICATED), NodeMemory.directPercent(5));
+                .withMemory(
+                        (int) (heap / HEAP_BYTES_PER_UNAUTHENTICATED),
+                        TURN_BUFFERS.configuredOr(NodeMemory.directPercent(5)));
     }
 
     /** Returns the heap size in bytes that should suffice for a relay with these limits. */

@@ -46,6 +46,9 @@ public final class ReadAccounting {
 
     private static final int CLASS_TOTAL_FACTOR = 4;
 
+    /** A read that must wait this long counts as a refusal. Shorter pauses are ordinary backpressure. */
+    private static final Duration ALARMING_DELAY = Duration.ofSeconds(1);
+
     private final ReplicatedStore store;
     private final Timers timers;
     private final BudgetShares memory;
@@ -119,6 +122,9 @@ public final class ReadAccounting {
             rate.charge(principal, MIN_READ_BYTES);
             if (delay == 0) {
                 return read.get();
+            }
+            if (delay >= ALARMING_DELAY.toNanos()) {
+                STORE_READ_BYTES.recordRefusal();
             }
             return Retry.pause(timers, Duration.ofNanos(delay)).thenCompose(now -> read.get());
         }

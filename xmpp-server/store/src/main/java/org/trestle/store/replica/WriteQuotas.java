@@ -17,19 +17,22 @@ import org.trestle.store.StoreException.Reason;
 /** Limits what principals may add to the store through this node. Thread-safe. */
 public final class WriteQuotas {
     public static final LimitedResource STORE = LimitedResource.bytes(
-            "store",
-            "the store on disk",
-            "free disk space, or raise the total or shorten the retention with \"xmpp store limits\"");
+                    "store",
+                    "the store on disk",
+                    "free disk space, or raise the total or shorten the retention with \"xmpp store limits\"")
+            .setBy("\"xmpp store limits\"");
     public static final LimitedRate ARCHIVED_BYTES = new LimitedRate(
-            "archived-bytes",
-            new RateLimit(256L << 20, Duration.ofDays(1)),
-            "Messages that a local principal adds to archives: a quarter of the archive quota, and at least 16 MiB. Anonymous users and guests may each add four times as much in total. Imports are not counted.",
-            "Messages that would be archived are refused with `policy-violation`.");
+                    "archived-bytes",
+                    new RateLimit(256L << 20, Duration.ofDays(1)),
+                    "Messages that a local principal adds to archives: a quarter of the archive quota, and at least 16 MiB. Anonymous users and guests may each add four times as much in total. Imports are not counted.",
+                    "Messages that would be archived are refused with `policy-violation`.")
+            .setBy("\"xmpp store limits\"");
     public static final LimitedRate REPLACED_ITEM_BYTES = new LimitedRate(
-            "replaced-item-bytes",
-            new RateLimit(16L << 20, Duration.ofDays(1)),
-            "Items of one account that are replaced or deleted, up to the profile quota. Each counts as its address plus 128 bytes, because the nodes record a deletion for 30 days.",
-            "Publications are refused with `policy-violation`. Items can still be deleted.");
+                    "replaced-item-bytes",
+                    new RateLimit(16L << 20, Duration.ofDays(1)),
+                    "Items of one account that are replaced or deleted, up to the profile quota. Each counts as its address plus 128 bytes, because the nodes record a deletion for 30 days.",
+                    "Publications are refused with `policy-violation`. Items can still be deleted.")
+            .setBy("\"xmpp store limits\"");
 
     /** The daily total of a class with free identities, as a multiple of the limit for one principal. */
     private static final int PRINCIPALS_PER_CLASS = 4;
@@ -86,6 +89,7 @@ public final class WriteQuotas {
             archived = daily(ARCHIVED_BYTES, limit);
         }
         if (archived.isExhausted(sender)) {
+            ARCHIVED_BYTES.recordRefusal();
             throw store.refused(
                     Reason.QUOTA,
                     (sender.groups().isEmpty()
@@ -117,6 +121,7 @@ public final class WriteQuotas {
             replaced = daily(REPLACED_ITEM_BYTES, limit);
         }
         if (refusable && replaced.delayNanos(owner) > 0) {
+            REPLACED_ITEM_BYTES.recordRefusal();
             throw store.refused(
                     Reason.QUOTA,
                     "too many items of " + owner + " have been replaced or deleted today; try again later");

@@ -60,9 +60,10 @@ public final class OutboundLinks implements FederationGateway {
                     "find the slow servers with \"xmpp federation links\", or " + LimitedResource.MORE_HEAP)
             .withHeap(10, 5);
     public static final LimitedResource FEDERATION_LINKS = LimitedResource.count(
-            "federation-links",
-            "links to other servers",
-            "check \"xmpp federation links\", and raise the limit with \"xmpp federation limit links <value>\"");
+                    "federation-links",
+                    "links to other servers",
+                    "check \"xmpp federation links\", and raise the limit with \"xmpp federation limit links <value>\"")
+            .setBy("\"xmpp federation limit\"");
 
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLinks.class);
 

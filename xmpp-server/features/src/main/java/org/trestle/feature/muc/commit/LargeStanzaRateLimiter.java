@@ -41,6 +41,8 @@ public final class LargeStanzaRateLimiter {
         boolean admitted = bytes.delayNanos(principal) < MAX_PAUSE.toNanos();
         if (admitted) {
             bytes.charge(principal, cost);
+        } else if (!leaves) {
+            RoomLimits.LARGE_ROOM_STANZA_BYTES.recordRefusal();
         }
         long delay = Math.min(bytes.delayNanos(principal), MAX_PAUSE.toNanos());
         if (delay > 0) {

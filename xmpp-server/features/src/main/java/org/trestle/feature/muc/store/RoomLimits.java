@@ -24,13 +24,19 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
  */
 public final class RoomLimits {
     public static final LimitedResource ROOMS_ANONYMOUS = LimitedResource.bytes(
-            "rooms-anonymous", "room state of anonymous users and guests", StateBudgets.STATE_ROOMS.remedy());
-    public static final LimitedResource ROOMS_MEETINGS =
-            LimitedResource.bytes("rooms-meetings", "the rooms of Jitsi meetings", StateBudgets.STATE_ROOMS.remedy());
-    public static final LimitedResource ROOMS_ACCOUNTS =
-            LimitedResource.bytes("rooms-accounts", "room state of accounts", StateBudgets.STATE_ROOMS.remedy());
+                    "rooms-anonymous", "room state of anonymous users and guests", StateBudgets.STATE_ROOMS.remedy())
+            .setBy(StateBudgets.SETTING);
+    public static final LimitedResource ROOMS_MEETINGS = LimitedResource.bytes(
+                    "rooms-meetings", "the rooms of Jitsi meetings", StateBudgets.STATE_ROOMS.remedy())
+            .setBy(StateBudgets.SETTING);
+    public static final LimitedResource ROOMS_ACCOUNTS = LimitedResource.bytes(
+                    "rooms-accounts", "room state of accounts", StateBudgets.STATE_ROOMS.remedy())
+            .setBy(StateBudgets.SETTING);
     public static final LimitedResource ROOMS_RESERVED = LimitedResource.bytes(
-            "rooms-reserved", "room state of call bridges and Jitsi services", StateBudgets.STATE_ROOMS.remedy());
+                    "rooms-reserved",
+                    "room state of call bridges and Jitsi services",
+                    StateBudgets.STATE_ROOMS.remedy())
+            .setBy(StateBudgets.SETTING);
     public static final LimitedResource ROOM_REQUESTS = LimitedResource.bytes(
                     "room-requests",
                     "requests to rooms that await a commit",

@@ -34,9 +34,10 @@ import org.trestle.xmpp.feature.AccountTaskQueue;
  */
 public final class SlotIssuer {
     public static final LimitedResource UPLOAD_STORAGE = LimitedResource.bytes(
-            "upload-storage",
-            "uploaded files",
-            "raise the total quota or keep files for fewer days with \"xmpp upload limits\"");
+                    "upload-storage",
+                    "uploaded files",
+                    "raise the total quota or keep files for fewer days with \"xmpp upload limits\"")
+            .setBy("\"xmpp upload limits\"");
 
     /** How long a slot is valid. An upload in progress extends it. */
     public static final Duration SLOT_LIFETIME = Duration.ofMinutes(10);

@@ -8,10 +8,12 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.protocol.call.BridgeRates;
 
 /**
- * Raises an alarm for each option whose limit has recently refused clients. It covers the limits that many people behind
- * one address share; {@link ResourceBudgetAlarms} covers the totals of the node.
+ * Raises an alarm for each option whose limit has recently refused clients. It covers every declared rate, and the
+ * counts that many people behind one address share; {@link ResourceBudgetAlarms} covers the totals of the node.
  */
 public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(5);
@@ -35,24 +37,6 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
                     List.of("xmpp.sessions.refused"),
                     "limit",
                     "anonymous-address"),
-            new Limit(
-                    "trestle.limits.anonymous-logins.per-address",
-                    "anonymous logins from an address with too many",
-                    List.of("xmpp.login.refused"),
-                    "limit",
-                    "anonymous-address"),
-            new Limit(
-                    "trestle.limits.anonymous-logins.per-node",
-                    "anonymous logins",
-                    List.of("xmpp.login.refused"),
-                    "limit",
-                    "anonymous"),
-            new Limit(
-                    "trestle.limits.failed-logins.per-address",
-                    "logins from an address with too many wrong passwords",
-                    List.of("xmpp.login.refused"),
-                    "limit",
-                    "address"),
             new Limit(
                     "trestle.turn.limits.connections-per-address",
                     "relay connections from an address with too many, or half of what the heap allows",
@@ -85,12 +69,15 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
                     "no-ports"));
 
     private final String node;
+    private final List<LimitedRate> rates;
     private final MeterRegistry registry;
     private final RecentRefusals<String> refusals;
 
-    /** @param node the name of this node */
-    public ConfiguredLimitAlarms(String node, MeterRegistry registry, LongSupplier nanos) {
+    /** Also publishes the refusals of the rates as metrics. {@code node} is the name of this node. */
+    public ConfiguredLimitAlarms(String node, List<LimitedRate> rates, MeterRegistry registry, LongSupplier nanos) {
         this.node = node;
+        this.rates = rates;
+        rates.forEach(rate -> rate.publish(registry));
         this.registry = registry;
         this.refusals = new RecentRefusals<>(REFUSAL_WINDOW, nanos);
     }
@@ -99,25 +86,51 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
     public List<Alarm> now() {
         List<Alarm> alarms = new ArrayList<>();
         for (Limit limit : LIMITS) {
-            if (refusals.hasGrown(limit.option(), count(limit))) {
-                alarms.add(new Alarm(
-                        Alarm.LIMIT_REACHED,
-                        node + "/" + limit.option(),
-                        "error",
-                        node + ": in the last " + REFUSAL_WINDOW.toMinutes() + " minutes, the limit " + limit.option()
-                                + " has refused " + limit.refused(),
-                        "if the clients are legitimate, raise " + limit.option()
-                                + " and restart the nodes one at a time; otherwise block their address in a firewall"));
+            if (refusals.hasGrown(limit.option(), count(limit.meters(), limit.tag(), limit.value()))) {
+                alarms.add(alarm(limit.option(), limit.refused(), raiseOption(limit.option())));
+            }
+        }
+        for (LimitedRate rate : rates) {
+            if (rate.raisesAlarm()
+                    && refusals.hasGrown(
+                            rate.id(), count(List.of(LimitedRate.REFUSED_METER), LimitedRate.TAG, rate.id()))) {
+                alarms.add(alarm(rate));
             }
         }
         return alarms;
     }
 
-    private long count(Limit limit) {
+    private Alarm alarm(LimitedRate rate) {
+        String refused = "requests (" + rate.summary() + ")";
+        if (BridgeRates.ALL.contains(rate)) {
+            return alarm(
+                    rate.setting(),
+                    refused,
+                    "raise " + rate.setting() + " in the call bridge's file and restart the bridge");
+        }
+        return rate.setting().startsWith("trestle.")
+                ? alarm(rate.setting(), refused, raiseOption(rate.setting()))
+                : alarm(rate.id(), refused, "raise the quota with " + rate.setting());
+    }
+
+    private Alarm alarm(String limit, String refused, String remedy) {
+        return new Alarm(
+                Alarm.LIMIT_REACHED,
+                node + "/" + limit,
+                "error",
+                node + ": in the last " + REFUSAL_WINDOW.toMinutes() + " minutes, the limit " + limit + " has refused "
+                        + refused,
+                "if the clients are legitimate, " + remedy + "; otherwise block their address in a firewall");
+    }
+
+    private static String raiseOption(String option) {
+        return "raise " + option + " and restart the nodes one at a time";
+    }
+
+    private long count(List<String> meters, String tag, String value) {
         double total = 0;
-        for (String name : limit.meters()) {
-            for (Meter meter :
-                    registry.find(name).tag(limit.tag(), limit.value()).meters()) {
+        for (String name : meters) {
+            for (Meter meter : registry.find(name).tag(tag, value).meters()) {
                 total += meter.measure().iterator().next().getValue();
             }
         }

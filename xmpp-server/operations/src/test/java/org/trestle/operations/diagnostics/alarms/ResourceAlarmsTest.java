@@ -80,7 +80,7 @@ final class ResourceAlarmsTest {
 
     @Test
     void aLimitThatRefusesClientsIsNamedForFiveMinutes() {
-        ConfiguredLimitAlarms limits = new ConfiguredLimitAlarms("node1", registry, nanos::get);
+        ConfiguredLimitAlarms limits = new ConfiguredLimitAlarms("node1", List.of(), registry, nanos::get);
         registry.counter("turn.sockets", "event", "accepted").increment();
         assertEquals(List.of(), limits.now());
         registry.counter("turn.sockets", "event", "refused-per-address").increment();
