@@ -36,6 +36,11 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean 
         return new AccountStatus(false, Instant.ofEpochMilli(expiry.toEpochMilli()));
     }
 
+    /** Returns whether the account is a guest's. An account that its user is just removing counts as one too. */
+    public boolean isGuest() {
+        return expiry != null;
+    }
+
     /** Returns whether an administrator has disabled the account or its directory or provider has suspended it. */
     public boolean isDisabledOrSuspended() {
         return disabled || suspended;

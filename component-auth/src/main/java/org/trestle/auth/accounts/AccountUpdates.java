@@ -70,6 +70,9 @@ final class AccountUpdates {
 
     CompletionStage<Void> admin(String jid, boolean admin) {
         return withRow(jid, row -> {
+            if (admin && GuestAccounts.contains(tables, row.key())) {
+                return failed(GuestAccounts.refusal(row.key()));
+            }
             Change.Builder change = Change.of();
             if (!admin && AccountRow.decode(row).admin()) {
                 revocations.end(change, row.key(), GrantSource.ADMIN_ROLE);

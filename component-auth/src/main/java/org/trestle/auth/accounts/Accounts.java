@@ -63,14 +63,17 @@ public interface Accounts {
     /** Changes the password and revokes the FAST tokens, but leaves sessions and push registrations valid. */
     CompletionStage<Void> passwdKeepingSessions(String jid, String password);
 
-    /** Grants or revokes an account's administrator rights. */
+    /** Grants or revokes an account's administrator rights. A guest cannot get them. */
     CompletionStage<Void> admin(String jid, boolean admin);
 
     /** Deletes an account and all its data. */
     CompletionStage<Void> del(String jid);
 
-    /** Returns all accounts, ordered by JID. */
+    /** Returns the registered accounts, ordered by JID. */
     List<Account> list();
+
+    /** Returns the registered accounts and the guests, ordered by JID. This is for reports, and never for granting anything. */
+    List<Account> listWithGuests();
 
     /** Returns one page of the accounts. A query with a filter scans all accounts, so it must not run on an event loop. */
     AccountQuery.Page find(AccountQuery query);
@@ -78,8 +81,11 @@ public interface Accounts {
     /** Returns the number of accounts. */
     int size();
 
-    /** Returns whether an account with this bare JID exists. */
+    /** Returns whether a registered account or a guest has this bare JID. A right requires {@link #isRegistered}. */
     boolean exists(String jid);
+
+    /** Returns whether this bare JID belongs to a {@link RegisteredAccount}. */
+    boolean isRegistered(String jid);
 
     /** Returns whether this bare JID belongs to an anonymous user, for whom nothing is stored. */
     default boolean isAnonymous(String jid) {
@@ -89,7 +95,7 @@ public interface Accounts {
 
     /** Returns whether this bare JID belongs to an anonymous user or a guest. Neither may store anything on the server. */
     default boolean isTemporary(String jid) {
-        return isAnonymous(jid) || status(jid).expiry() != null;
+        return isAnonymous(jid) || status(jid).isGuest();
     }
 
     /**

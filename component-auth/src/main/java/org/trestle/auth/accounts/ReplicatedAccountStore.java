@@ -31,6 +31,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesSnapshot;
 
 /** Stores accounts in the replicated table {@code users}, which maps a bare JID to an {@link AccountRow}. */
 public final class ReplicatedAccountStore implements Accounts, Credentials {
@@ -226,7 +227,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public boolean isAdmin(String jid) {
-        return hasAdminRole(jid) && !status(jid).isBlocked(clock.instant());
+        RegisteredAccount account = RegisteredAccount.find(tables, jid);
+        return account != null && account.isActive() && hasAdminRole(jid);
     }
 
     @Override
@@ -242,11 +244,26 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public List<Account> list() {
+        return listWithGuests().stream()
+                .filter(account -> !account.status().isGuest())
+                .toList();
+    }
+
+    @Override
+    public List<Account> listWithGuests() {
+        TablesSnapshot image = tables.image();
         List<Account> accounts = new ArrayList<>();
-        for (Row row : tables.rows(TABLE)) {
-            accounts.add(new Account(row.key(), AccountRow.decode(row).admin(), status(row.key())));
-        }
+        image.rows(TABLE)
+                .forEachRemaining(row -> accounts.add(new Account(
+                        row.key(),
+                        AccountRow.decode(row).admin(),
+                        AccountStatus.decode(image.get(AccountStatus.TABLE, row.key())))));
         return accounts;
+    }
+
+    @Override
+    public boolean isRegistered(String jid) {
+        return RegisteredAccount.find(tables, jid) != null;
     }
 
     @Override

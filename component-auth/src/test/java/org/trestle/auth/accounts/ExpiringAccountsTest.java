@@ -40,7 +40,7 @@ final class ExpiringAccountsTest {
     void aGuestLogsInUntilItExpires() throws Exception {
         Account guest = got(accounts.addGuest("guest@trestle.test", "one", in(60)));
         assertEquals(in(60), guest.status().expiry());
-        assertEquals(List.of(guest), accounts.list());
+        assertEquals(List.of(guest), accounts.listWithGuests());
         assertNotNull(accounts.keys("guest@trestle.test"));
         now = in(60);
         assertNull(accounts.keys("guest@trestle.test"), "the account is unusable even before it is deleted");
@@ -66,7 +66,7 @@ final class ExpiringAccountsTest {
         assertEquals(1, got(guests.removeExpired(in(60))));
         assertEquals(List.of("guest@trestle.test"), deleted);
         assertEquals(2, tables.rows("of-account.roster").size());
-        assertEquals(2, accounts.list().size());
+        assertEquals(2, accounts.listWithGuests().size());
     }
 
     @Test
@@ -79,7 +79,7 @@ final class ExpiringAccountsTest {
         }
         got(tables.commit(many.build()));
         assertEquals(2, got(guests.removeExpired(in(60))));
-        assertEquals(List.of(), accounts.list());
+        assertEquals(List.of(), accounts.listWithGuests());
         assertEquals(List.of(), tables.rows("of-account.offline"));
         assertEquals(List.of(), tables.rows(AccountStatus.TABLE));
     }
@@ -101,7 +101,7 @@ final class ExpiringAccountsTest {
         assertEquals(1, got(guests.removeExpired(in(60))));
         assertEquals(70, left.size());
         assertEquals(List.of(), tables.rows("of-account.zeta"));
-        assertEquals(List.of(), accounts.list());
+        assertEquals(List.of(), accounts.listWithGuests());
     }
 
     @Test
@@ -164,7 +164,7 @@ final class ExpiringAccountsTest {
         got(accounts.enable("alice@trestle.test", false));
         assertNull(accounts.keys("alice@trestle.test"));
         assertFalse(accounts.isAdmin("alice@trestle.test"));
-        assertTrue(accounts.list().get(0).status().disabled());
+        assertTrue(accounts.listWithGuests().get(0).status().disabled());
         got(accounts.passwd("alice@trestle.test", "two"));
         assertNull(accounts.keys("alice@trestle.test"), "a new password does not enable the account");
         got(accounts.enable("alice@trestle.test", true));

@@ -110,7 +110,7 @@ final class ExpiredGuestAccountCleanerTest {
         guest("later@" + TestCluster.DOMAIN, HOUR.multipliedBy(2));
         cluster.node(0).leads = true;
         cluster.timers.advance(HOUR);
-        assertEquals(1, cluster.node(2).accounts.list().size());
+        assertEquals(1, cluster.node(2).accounts.listWithGuests().size());
         assertEquals(1, cluster.node(2).tables.rows("of-account.fast-tokens").size());
     }
 

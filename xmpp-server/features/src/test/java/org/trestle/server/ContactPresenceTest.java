@@ -42,6 +42,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
                 .add("Staff", "", true)
                 .toCompletableFuture()
                 .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        TestCluster.await(cluster.node(0).accounts.add("alice@trestle.test", "secret", false));
         List<String> names = new ArrayList<>(List.of("alice", "bob"));
         for (int i = 0; i < MEMBERS; i++) {
             names.add("u" + i);
@@ -51,6 +52,10 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
 
     private void addMembers(List<String> names) throws Exception {
         Change.Builder change = Change.of();
+        // Copying one account avoids a key derivation for each member.
+        byte[] account =
+                cluster.node(0).tables.get("users", "alice@trestle.test").value();
+        names.forEach(name -> change.put("users", name + "@trestle.test", account));
         names.forEach(name -> GroupStore.addFirstMemberships(change, name + "@trestle.test", List.of(group.id())));
         cluster.node(0)
                 .tables

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -121,6 +122,30 @@ final class GroupsTest extends LdapFixture {
         assertContains(run("member del Everyone bob@trestle.test"), "FAILURE", "--all-accounts none");
         group("set Everyone --all-accounts none");
         assertContains(group("member del Everyone bob@trestle.test"), "has 3 members");
+    }
+
+    @Test
+    void aGuestIsNoMemberOfAnyGroup() throws Exception {
+        await(accounts().addGuest("guest@trestle.test", "secret", Instant.parse("2100-01-01T00:00:00Z")));
+        group("add Everyone --all-accounts trestle.test");
+        group("add Team");
+
+        assertContains(run("member add Team bob@trestle.test guest@trestle.test"), "FAILURE", "is a guest");
+        assertContains(group("list"), "Everyone: 3 members", "Team: 0 members");
+        assertFalse(roster(session("alice")).contains("guest@"));
+    }
+
+    @Test
+    void aDisabledAccountIsNoSharedContactUntilItIsEnabled() throws Exception {
+        group("add Everyone --all-accounts trestle.test");
+        Wire alice = session("alice");
+        roster(alice);
+
+        await(accounts().enable("bob@trestle.test", false));
+        alice.until("jid='bob@trestle.test' subscription='remove'");
+        assertContains(group("show Everyone"), "bob@");
+        await(accounts().enable("bob@trestle.test", true));
+        alice.until("jid='bob@trestle.test' subscription='both'><group>Everyone<");
     }
 
     @Test

@@ -61,8 +61,8 @@ final class Exporter {
 
     void run() throws IOException, ConsoleException {
         Map<String, List<Account>> byDomain = new TreeMap<>();
-        for (Account account : services.accounts().list()) {
-            if (account.status().expiry() != null) {
+        for (Account account : services.accounts().listWithGuests()) {
+            if (account.status().isGuest()) {
                 report.skipped(account.jid(), "temporary accounts are not exported");
             } else {
                 byDomain.computeIfAbsent(BareJid.of(account.jid()).domain(), domain -> new ArrayList<>())

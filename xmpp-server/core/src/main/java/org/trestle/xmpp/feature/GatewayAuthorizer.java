@@ -31,8 +31,7 @@ public record GatewayAuthorizer(FeatureServices services) {
         Accounts accounts = services.accounts();
         if (user != null
                 && user.bare() instanceof BareJid account
-                && accounts.exists(account.toString())
-                && !accounts.isTemporary(account.toString())
+                && accounts.isRegistered(account.toString())
                 && !accounts.status(account.toString()).isDisabledOrSuspended()) {
             return account;
         }

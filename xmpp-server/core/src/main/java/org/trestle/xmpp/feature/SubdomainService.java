@@ -137,7 +137,7 @@ public final class SubdomainService implements ServiceDomainStanzaHandler {
 
     private boolean isRegistered(String account) {
         Accounts accounts = context.services().accounts();
-        return accounts.exists(account) && !accounts.isTemporary(account);
+        return accounts.isRegistered(account);
     }
 
     /** Converts the failure of a {@link FileTransferEndpoints} operation into the stanza error for the client. */

@@ -15,7 +15,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 
 /**
- * Sends an announcement to all online users on all nodes. It is a headline from the user's domain, so it is never
+ * Sends an announcement to all online users on all nodes, but not to guests and services. It is a headline from the user's domain, so it is never
  * stored offline (RFC 6121 5.2.2).
  */
 final class Announcer {
@@ -37,6 +37,7 @@ final class Announcer {
                         .filter(jid ->
                                 !services.cluster().directory().bindings(jid).isEmpty())
                         .map(BareJid::of)
+                        .filter(account -> !context.isInfrastructure(account))
                         .toList())
                 .thenCompose(online -> {
                     CompletableFuture<Integer> done = new CompletableFuture<>();

@@ -79,8 +79,8 @@ final class ServerCommands {
         Set<String> jids = new LinkedHashSet<>();
         for (String text : wanted) {
             String jid = AdminForms.account(text);
-            if (jid == null || !services.accounts().exists(jid)) {
-                return AdHocStep.badPayload("there is no account " + AdminForms.shortened(text));
+            if (jid == null || !services.accounts().isRegistered(jid)) {
+                return AdHocStep.badPayload("there is no registered account " + AdminForms.shortened(text));
             }
             jids.add(jid);
         }

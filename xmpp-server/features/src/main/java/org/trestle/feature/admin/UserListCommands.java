@@ -37,7 +37,11 @@ final class UserListCommands {
 
     List<AdminCommand> all() {
         List<AdminCommand> commands = new ArrayList<>();
-        add(commands, "registered", "get-registered-users-list", account -> true);
+        add(
+                commands,
+                "registered",
+                "get-registered-users-list",
+                account -> !account.status().isGuest());
         add(
                 commands,
                 "disabled",
@@ -69,7 +73,7 @@ final class UserListCommands {
     }
 
     private Stream<Account> matching(Predicate<Account> filter) {
-        return services.accounts().list().stream().filter(filter);
+        return services.accounts().listWithGuests().stream().filter(filter);
     }
 
     private CompletionStage<AdHocStep> number(String kind, Predicate<Account> filter) {

@@ -39,7 +39,7 @@ final class WelcomeMessageSender implements ClusterSessionDirectory.Listener {
         if (text != null
                 && session != null
                 && LastSeen.of(services.cluster().tables(), after.account()).login() == null
-                && services.accounts().exists(after.account())) {
+                && services.accounts().isRegistered(after.account())) {
             Jid jid = session.address();
             Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
             session.onLoop(() ->

@@ -114,9 +114,7 @@ final class OwnSpacesHandler {
     /** Returns the requester's bare JID, or refuses the request and returns null. */
     private @Nullable String authorize(IqRequest request) {
         String user = request.iq().from() instanceof FullJid from ? from.bare().toString() : null;
-        if (user == null
-                || !services.accounts().exists(user)
-                || services.accounts().isTemporary(user)) {
+        if (user == null || !services.accounts().isRegistered(user)) {
             request.refuse(StanzaError.of(Condition.FORBIDDEN, "only registered users have spaces"));
             return null;
         }

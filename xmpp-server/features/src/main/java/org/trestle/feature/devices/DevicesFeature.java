@@ -120,8 +120,7 @@ public final class DevicesFeature implements Feature {
             String account = requester.bare().toString();
             return requester instanceof FullJid
                     && services.domains().test(requester.domain())
-                    && services.accounts().exists(account)
-                    && !services.accounts().isTemporary(account);
+                    && services.accounts().isRegistered(account);
         }
 
         @Override

@@ -2,17 +2,17 @@ package org.trestle.feature.groups;
 
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** Adds the accounts of a domain to the groups that have all of them as members. Thread-safe; blocks. */
+/** Adds the registered accounts of a domain to the groups that have all of them as members. Thread-safe; blocks. */
 final class AllAccountsSync {
     private final Tables tables;
     private volatile @Nullable String problem;
@@ -46,20 +46,19 @@ final class AllAccountsSync {
     }
 
     private int fill(Group group, List<String> overfull) throws ConsoleException {
-        String suffix = "@" + Objects.requireNonNull(group.allAccountsOf());
+        String domain = Objects.requireNonNull(group.allAccountsOf());
         Set<String> members = new HashSet<>(new GroupSnapshot(tables).members(group.id()));
         ChangeBatcher changes = new ChangeBatcher(tables);
-        for (Iterator<Row> accounts = tables.rowsFrom(GroupStore.USERS, 0); accounts.hasNext(); ) {
-            String account = accounts.next().key();
-            if (!account.endsWith(suffix) || !members.add(account)) {
+        for (RegisteredAccount account : RegisteredAccount.ofDomain(tables, domain)) {
+            if (!members.add(account.jid())) {
                 continue;
             }
             if (members.size() > Group.MAX_MEMBERS) {
                 overfull.add(group.name());
                 break;
             }
-            Row row = tables.get(Membership.TABLE, account);
-            Set<String> ids = GroupStore.idsOf(tables, account);
+            Row row = tables.get(Membership.TABLE, account.jid());
+            Set<String> ids = GroupStore.idsOf(tables, account.jid());
             ids.add(group.id());
             Membership after = new Membership(Membership.decode(row).displayName(), ids);
             changes.add(

@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
@@ -90,6 +91,10 @@ public record DirectoryGroups(
         ChangeBatcher changes = new ChangeBatcher(tables);
         for (String user : all) {
             BareJid account = BareJid.of(user, domain);
+            RegisteredAccount registered = RegisteredAccount.find(tables, account.toString());
+            if (registered == null) {
+                continue;
+            }
             Row row = tables.get(Membership.TABLE, account.toString());
             Set<String> ids = GroupStore.idsOf(tables, account.toString());
             ids.removeAll(directoryIds);
@@ -98,7 +103,7 @@ public record DirectoryGroups(
             Membership after = new Membership(displayNames.getOrDefault(user, before.displayName()), ids);
             // Earlier releases shared contacts without recording memberships. Such an account needs a row to lose them.
             if (row == null ? !ids.isEmpty() || rosters.hasSharedContacts(account) : !after.equals(before)) {
-                changes.add(GroupStore.putMembership(Change.of(), account.toString(), row, after)
+                changes.add(GroupStore.putMembership(Change.of(), registered, row, after)
                         .build());
             }
         }

@@ -79,7 +79,7 @@ final class GroupBookmarkSync {
             next.addAll(member.getValue());
             next.removeIf(address ->
                     rooms.apply(address).filter(room -> room.admits(account)).isEmpty());
-            if (next.equals(offered) || !accounts.exists(member.getKey()) || accounts.isTemporary(member.getKey())) {
+            if (next.equals(offered) || !accounts.isRegistered(member.getKey())) {
                 continue;
             }
             if (++count > BATCH_ACCOUNTS) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 
@@ -28,7 +29,8 @@ final class GroupSnapshot {
             latestVersions.put(row.key(), row.version());
         });
         image.rows(Membership.TABLE).forEachRemaining(row -> {
-            Membership membership = Membership.decode(row);
+            Membership membership =
+                    RegisteredAccount.find(image, row.key()) == null ? Membership.NONE : Membership.decode(row);
             memberships.put(row.key(), membership);
             for (String id : membership.groups()) {
                 members.computeIfAbsent(id, first -> new ArrayList<>()).add(row.key());

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.ExternalAccountStore;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -40,7 +41,6 @@ public final class GroupStore {
     /** Maps a qualified name in lower case to the ID, so that two nodes cannot give one name to two groups. */
     static final String NAMES = "group-names";
 
-    static final String USERS = "users";
     private static final int MAX_NAME_CHARS = 100;
     private static final int MAX_DESCRIPTION_CHARS = 500;
     private static final int MAX_MEMBERS_PER_CHANGE = 100;
@@ -91,10 +91,10 @@ public final class GroupStore {
         return new GroupSnapshot(tables).members(group.id());
     }
 
-    /** Returns the IDs of the groups of an account. */
+    /** Returns the IDs of the groups of an account. A guest has none. */
     public static Set<String> idsOf(Tables tables, String account) {
         Set<String> ids = new TreeSet<>(
-                Membership.decode(tables.get(Membership.TABLE, account)).groups());
+                Membership.of(tables, RegisteredAccount.find(tables, account)).groups());
         ids.removeIf(id -> tables.get(TABLE, id) == null);
         return ids;
     }
@@ -151,7 +151,7 @@ public final class GroupStore {
         });
     }
 
-    /** Makes all present and future accounts of a domain members of a group. With null, the present members stay. */
+    /** Makes all present and future registered accounts of a domain members of a group. With null, the present members stay. */
     public CompletionStage<Group> includeAllAccounts(Group group, @Nullable String domain) {
         return update(() -> {
             Row row = editable(group);
@@ -178,16 +178,11 @@ public final class GroupStore {
         });
     }
 
-    /** Adds accounts to a group. Nothing is changed if one of them does not exist or if the group would be too large. */
+    /** Adds accounts to a group. Nothing is changed if one of them is not registered or if the group would be too large. */
     public CompletionStage<Void> addMembers(Group group, Collection<String> accounts) {
         try {
             for (String account : accounts) {
-                if (tables.get(USERS, account) == null) {
-                    throw new AccountException(
-                            ErrorCategory.MISSING,
-                            "there is no account " + account
-                                    + "; nothing was changed; \"xmpp user list\" shows the accounts");
-                }
+                RegisteredAccount.require(tables, account);
             }
             Set<String> all = new HashSet<>(members(group));
             all.addAll(accounts);
@@ -233,7 +228,7 @@ public final class GroupStore {
                         if (member ? ids.add(group.id()) : ids.remove(group.id())) {
                             putMembership(
                                     change,
-                                    account,
+                                    RegisteredAccount.require(tables, account),
                                     row,
                                     new Membership(Membership.decode(row).displayName(), ids));
                         }
@@ -246,8 +241,10 @@ public final class GroupStore {
                         : setMembership(group, accounts.subList(batch.size(), accounts.size()), member));
     }
 
-    static Change.Builder putMembership(Change.Builder change, String account, @Nullable Row before, Membership after) {
-        return change.put(Membership.TABLE, account, after.encode(), before == null ? Change.ABSENT : before.version());
+    static Change.Builder putMembership(
+            Change.Builder change, RegisteredAccount account, @Nullable Row before, Membership after) {
+        return change.put(
+                Membership.TABLE, account.jid(), after.encode(), before == null ? Change.ABSENT : before.version());
     }
 
     static Change.Builder creation(Change.Builder change, Group group) {

@@ -11,6 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
@@ -58,8 +59,8 @@ public final class GroupSyncTask implements AlarmTracker.Source, AutoCloseable {
         this.subscriptions = List.of(
                 tables.watch(GroupStore.TABLE, (before, after) -> task.request(Duration.ZERO)),
                 tables.watch(Membership.TABLE, (before, after) -> task.request(Duration.ZERO)),
-                tables.watch(GroupStore.USERS, (before, after) -> {
-                    if (before == null && allAccounts.isNeeded()) {
+                RegisteredAccount.onAdded(tables, account -> {
+                    if (allAccounts.isNeeded()) {
                         task.request(Duration.ZERO);
                     }
                 }),

@@ -5,8 +5,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 
 /**
  * The groups of one account. The row is deleted with the account. It stays when the account leaves its last group,
@@ -23,6 +25,11 @@ record Membership(String displayName, Set<String> groups) {
 
     Membership {
         groups = Collections.unmodifiableSet(new TreeSet<>(groups));
+    }
+
+    /** Returns the memberships that are in force. Version 1.1.0 has also stored rows for guests, which count for nothing. */
+    static Membership of(Tables tables, @Nullable RegisteredAccount account) {
+        return account == null ? NONE : decode(tables.get(TABLE, account.jid()));
     }
 
     byte[] encode() {

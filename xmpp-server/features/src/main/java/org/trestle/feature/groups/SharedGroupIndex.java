@@ -13,6 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -50,6 +51,7 @@ final class SharedGroupIndex implements SharedGroups {
         List<ListenerRegistration> registrations = List.of(
                 tables.watch(GroupStore.TABLE, (before, after) -> groupChanged(key(before, after))),
                 tables.watch(Membership.TABLE, (before, after) -> membershipChanged(key(before, after))),
+                RegisteredAccount.onStatusChanged(tables, this::membershipChanged),
                 tables.onBatchApplied(() -> publish(listener)));
         tables.rows(Membership.TABLE).forEach(row -> membershipChanged(row.key()));
         publish((account, before, after) -> {});
@@ -99,9 +101,11 @@ final class SharedGroupIndex implements SharedGroups {
         }
     }
 
-    private Membership readMembership(String account) {
+    /** A disabled or suspended account stays a member, but is nobody's shared contact until it can log in again. */
+    private Membership readMembership(String jid) {
+        RegisteredAccount account = RegisteredAccount.find(tables, jid);
         try {
-            return Membership.decode(tables.get(Membership.TABLE, account));
+            return account != null && account.isActive() ? Membership.of(tables, account) : Membership.NONE;
         } catch (UnreadableDataException unreadable) {
             return Membership.NONE; // The synchronization of the groups fails on the same row, and raises an alarm.
         }

@@ -97,16 +97,12 @@ public final class AccountCreator {
     }
 
     public boolean exists(String jid) {
-        return accounts.exists(jid) || previewed.contains(jid);
+        return accounts.isRegistered(jid) || previewed.contains(jid);
     }
 
-    /** Returns the permanent accounts of a domain. */
+    /** Returns the registered accounts of a domain. */
     public List<String> of(String domain) {
-        return Stream.concat(
-                        accounts.list().stream()
-                                .filter(account -> account.status().expiry() == null)
-                                .map(Account::jid),
-                        previewed.stream())
+        return Stream.concat(accounts.list().stream().map(Account::jid), previewed.stream())
                 .filter(jid -> jid.endsWith("@" + domain))
                 .toList();
     }

@@ -82,11 +82,7 @@ public final class InvitationAdHocCommands {
     List<AdHocCommand> all() {
         Accounts accounts = services.accounts();
         return List.of(
-                new Command(
-                        NODE_PREFIX + "invite",
-                        "Invite a Contact",
-                        jid -> accounts.exists(jid) && !accounts.isTemporary(jid),
-                        this::invite),
+                new Command(NODE_PREFIX + "invite", "Invite a Contact", accounts::isRegistered, this::invite),
                 new Command(
                         NODE_PREFIX + "create-account", "Invite a New User", accounts::isAdmin, this::askForAccount));
     }

@@ -15,6 +15,7 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.auth.accounts.ExternalAccountStore;
+import org.trestle.auth.accounts.GuestAccounts;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
@@ -247,10 +248,12 @@ final class InvitationCommands {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         String jid = account(request.argument(0), node.settings().domain());
         Accounts accounts = node.accounts();
-        if (!accounts.exists(jid)) {
+        if (!accounts.isRegistered(jid)) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
-                    "there is no account " + jid + "; \"xmpp invite add " + jid + "\" invites a new user");
+                    accounts.exists(jid)
+                            ? GuestAccounts.refusal(jid)
+                            : "there is no account " + jid + "; \"xmpp invite add " + jid + "\" invites a new user");
         }
         if (new ExternalAccountStore(cluster.tables()).activeLink(jid) != null) {
             throw new ConsoleException(

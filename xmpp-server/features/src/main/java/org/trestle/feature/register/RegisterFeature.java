@@ -100,14 +100,14 @@ public final class RegisterFeature implements Feature {
                     "query",
                     NAMESPACE,
                     scope,
-                    AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                    AccessRule.REGISTERED.costing(RequestCost.MEMORY),
                     request -> show(services, request));
             context.iq(
                     Iq.Type.SET,
                     "query",
                     NAMESPACE,
                     scope,
-                    AccessRule.LOCAL.costing(RequestCost.KEY_DERIVATION),
+                    AccessRule.REGISTERED.costing(RequestCost.KEY_DERIVATION),
                     request -> change(services, request));
         }
     }

@@ -119,6 +119,9 @@ public final class RosterImportCommands {
             if (!(Jid.parse(TextDecoder.trim(row.field(column))) instanceof BareJid jid)) {
                 return "field " + (column + 1) + " is not of the form user@domain";
             }
+            if (accounts.status(jid.toString()).isGuest()) {
+                return "the account in field " + (column + 1) + " is a guest, who cannot have contacts";
+            }
             if (!accounts.exists(jid.toString())) {
                 return "the account in field " + (column + 1) + " does not exist (\"xmpp user list\")";
             }

@@ -22,7 +22,7 @@ public record UnresponsiveNodeSessionLister(
     /** Returns the connections on {@code node} whose JID contains {@code part}. */
     List<ConnectionInfo> of(Peer node, String part) {
         List<ConnectionInfo> found = new ArrayList<>();
-        for (Account account : accounts.list()) {
+        for (Account account : accounts.listWithGuests()) {
             for (Binding binding : directory.bindings(account.jid())) {
                 String jid = binding.account() + "/" + binding.resource();
                 if (binding.node().equals(node.id()) && SessionQuery.contains(jid, part)) {

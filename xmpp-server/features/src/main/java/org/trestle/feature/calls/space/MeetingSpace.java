@@ -7,7 +7,10 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.RegisteredAccount;
 
 /**
  * A permanent address for calls, with the credentials that admit a guest.
@@ -40,8 +43,20 @@ public record MeetingSpace(
         return new MeetingSpace(id, values, value, members);
     }
 
-    MeetingSpace withMembers(List<String> value) {
-        return new MeetingSpace(id, values, accessMethods, value);
+    MeetingSpace withMember(RegisteredAccount account) {
+        return new MeetingSpace(
+                id,
+                values,
+                accessMethods,
+                Stream.concat(members.stream(), Stream.of(account.jid())).toList());
+    }
+
+    MeetingSpace withoutMembers(Predicate<String> leaving) {
+        return new MeetingSpace(
+                id,
+                values,
+                accessMethods,
+                members.stream().filter(leaving.negate()).toList());
     }
 
     /** Returns the access method with this ID, or null. */

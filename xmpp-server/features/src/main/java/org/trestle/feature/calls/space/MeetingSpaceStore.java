@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.auth.accounts.GuestAccounts;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
@@ -44,7 +46,7 @@ public final class MeetingSpaceStore {
 
     private static final Logger log = LoggerFactory.getLogger(MeetingSpaceStore.class);
     private static final String INDEX = "space-addresses";
-    static final String USERS = "users";
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int SECRET_BYTES = 16;
     private static final int CALL_ID_DIGITS = 9;
@@ -116,7 +118,7 @@ public final class MeetingSpaceStore {
     /** Returns whether the account owns the space, or belongs to the group that owns it. */
     public boolean isOwner(MeetingSpace space, String account) {
         String group = space.get(MeetingSpaceField.OWNER_GROUP);
-        return space.isOwnedBy(account)
+        return (space.isOwnedBy(account) && RegisteredAccount.find(tables, account) != null)
                 || (group != null && GroupStore.idsOf(tables, account).contains(group));
     }
 
@@ -216,9 +218,7 @@ public final class MeetingSpaceStore {
                                 Map<MeetingSpaceField, String> unset = hasDeletedOwner(space, deleted)
                                         ? Map.of(MeetingSpaceField.OWNER_JID, "")
                                         : Map.of();
-                                MeetingSpace rest = space.withMembers(space.members().stream()
-                                        .filter(deleted.negate())
-                                        .toList());
+                                MeetingSpace rest = space.withoutMembers(deleted);
                                 return write(rest, row.version(), unset, Generate.NOTHING, Guard.NONE);
                             })
                             .toCompletableFuture());
@@ -249,11 +249,15 @@ public final class MeetingSpaceStore {
         changes.forEach((field, typed) -> values.put(field, field.validate(typed)));
         values.values().removeIf(String::isEmpty);
         String owner = values.get(MeetingSpaceField.OWNER_JID);
-        if (owner != null && changes.containsKey(MeetingSpaceField.OWNER_JID) && tables.get(USERS, owner) == null) {
+        if (owner != null
+                && changes.containsKey(MeetingSpaceField.OWNER_JID)
+                && RegisteredAccount.find(tables, owner) == null) {
             throw new MeetingSpaceException(
                     ErrorCategory.INVALID,
                     MeetingSpaceField.OWNER_JID.apiName(),
-                    "the owner " + owner + " has no account; add it with \"xmpp user add " + owner + "\"");
+                    GuestAccounts.contains(tables, owner)
+                            ? GuestAccounts.refusal(owner)
+                            : "the owner " + owner + " has no account; add it with \"xmpp user add " + owner + "\"");
         }
         if (owner == null
                 && !values.containsKey(MeetingSpaceField.OWNER_GROUP)

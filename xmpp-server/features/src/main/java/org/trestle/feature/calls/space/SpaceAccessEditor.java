@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.GuestAccounts;
+import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
@@ -97,23 +99,26 @@ public final class SpaceAccessEditor {
     public CompletionStage<String> addMember(String space, String typed) {
         String account = String.valueOf(Jid.parse(typed.strip()));
         return spaces.replace(space, before -> {
-                    if (cluster.tables().get(MeetingSpaceStore.USERS, account) == null) {
+                    RegisteredAccount member = RegisteredAccount.find(cluster.tables(), account);
+                    if (member == null) {
                         throw new MeetingSpaceException(
                                 ErrorCategory.INVALID,
                                 MEMBER_FIELD,
-                                "a member must be the JID of an account; \"xmpp user list\" shows the accounts");
+                                GuestAccounts.contains(cluster.tables(), account)
+                                        ? GuestAccounts.refusal(account)
+                                        : "a member must be the JID of an account; \"xmpp user list\" shows the accounts");
                     }
                     if (before.members().contains(account)) {
                         return before;
                     }
                     requireRoom(before.members(), MAX_MEMBERS, "members");
-                    return before.withMembers(plus(before.members(), account));
+                    return before.withMember(member);
                 })
                 .thenApply(after -> account);
     }
 
     public CompletionStage<?> removeMember(String space, String account) {
-        return spaces.replace(space, before -> before.withMembers(minus(before.members(), account)));
+        return spaces.replace(space, before -> before.withoutMembers(account::equals));
     }
 
     /** Also refuses while a node of an earlier release would drop the addition when it changes the space. */

@@ -169,7 +169,7 @@ final class JoinRouteTest {
             assertEquals(404, answer.statusCode());
             assertTrue(answer.body().matches(pattern), answer.body());
         }
-        assertEquals(List.of(), accounts.list());
+        assertEquals(List.of(), accounts.listWithGuests());
         for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst() - 3; i++) {
             assertEquals(404, join("88412207", "x").statusCode());
         }
@@ -203,7 +203,7 @@ final class JoinRouteTest {
         SpaceFixture.await(spaces.calls.start(space.id()).thenCompose(call -> spaces.calls.lock(call, true)));
         assertEquals(423, join("1000", "2468").statusCode());
         assertEquals(404, join("1000", "1357").statusCode());
-        assertEquals(2, accounts.list().size());
+        assertEquals(2, accounts.listWithGuests().size());
         assertEquals(200, join("88412207", "open").statusCode(), "a third-party bridge works beside the spaces");
     }
 
@@ -242,7 +242,7 @@ final class JoinRouteTest {
                             .statusCode());
         }
         assertEquals(429, join("1000", "").statusCode());
-        assertEquals(List.of(), accounts.list());
+        assertEquals(List.of(), accounts.listWithGuests());
         assertEquals(List.of(), spaces.calls.list());
     }
 
@@ -299,7 +299,7 @@ final class JoinRouteTest {
         }
         host = join -> refused(Condition.RESOURCE_CONSTRAINT);
         assertEquals(409, join("1", "").statusCode());
-        assertEquals(List.of(), accounts.list());
+        assertEquals(List.of(), accounts.listWithGuests());
     }
 
     @Test
