@@ -19,7 +19,8 @@ import org.trestle.protocol.xml.XmlWriter;
 
 /**
  * Keeps the session of an account, and resumes it (XEP-0198) on another node when its own fails. While it has no
- * connection, it tries one more node every half second, and uses the first that accepts the login.
+ * connection, or its node has stalled, it tries one more node every half second, and uses
+ * the first that accepts the login.
  */
 public final class ClientLink extends FailoverLink {
     private static final Duration NEXT_NODE_DELAY = Duration.ofMillis(500);
@@ -99,7 +100,8 @@ public final class ClientLink extends FailoverLink {
 
     @Override
     boolean needsConnection() {
-        return current == null && (connections.isEmpty() || now() - attemptNanos >= NEXT_NODE_DELAY.toNanos());
+        return (current == null || isStalled())
+                && (connections.isEmpty() || now() - attemptNanos >= NEXT_NODE_DELAY.toNanos());
     }
 
     @Override
@@ -137,7 +139,14 @@ public final class ClientLink extends FailoverLink {
     }
 
     private void onAuthenticated(Connection connection) {
+        if (current != null && !isStalled()) {
+            connection.closeGracefully(); // The session's node has caught up during this login.
+            return;
+        }
         current = connection;
+        if (isStalled()) {
+            leaveStalledNode();
+        }
         for (NodeConnection other : List.copyOf(connections)) {
             if (other != connection) {
                 other.close(NodeConnection.CLOSED_HERE);

@@ -35,6 +35,9 @@ public final class ComponentLink extends FailoverLink {
     /** How often a component with a site label tries to return to its preferred nodes. */
     private static final Duration RETURN_INTERVAL = Duration.ofSeconds(5);
 
+    /** A stalled node still accepts connections, and the newest connection receives the stanzas. */
+    private static final Duration RETURN_DELAY_AFTER_STALL = Duration.ofMinutes(1);
+
     private static final Duration REFUSED_DELAY = Duration.ofSeconds(2);
     private static final int MAX_NODE_REQUESTS = 1024;
     private static final String ACK_ID_PREFIX = "sequence-";
@@ -122,6 +125,10 @@ public final class ComponentLink extends FailoverLink {
             } else if (connection.isAuthenticated()) {
                 ((Connection) connection).keepAlive();
             }
+        }
+        if (isStalled() && connections.stream().anyMatch(each -> each != sending() && isResponsive(each))) {
+            nextReturnNanos = now() + RETURN_DELAY_AFTER_STALL.toNanos();
+            leaveStalledNode();
         }
         if (prefersFirstNodes && isOpen() && now() - nextReturnNanos >= 0) {
             nextReturnNanos = now() + RETURN_INTERVAL.toNanos();

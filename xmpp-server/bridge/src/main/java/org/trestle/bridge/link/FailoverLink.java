@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.Backoff;
 import org.trestle.base.time.Timers;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.NodeList;
@@ -23,7 +25,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
 /**
- * A stream to the cluster that outlasts its connections. It finds the nodes, notices a silent one, and resends what that
+ * A stream to the cluster that outlasts its connections. It finds the nodes, notices a silent or stalled one, and resends what that
  * node had not acknowledged. {@link ComponentLink} and {@link ClientLink} add the two protocols. A link has neither
  * sockets nor a clock of its own, and is confined to one thread.
  */
@@ -39,6 +41,12 @@ public abstract class FailoverLink {
 
     /** How long a node may be silent if the link has no better one. */
     static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * How long a node that is not silent may leave a stanza unacknowledged. A healthy node does so for a few seconds while
+     * a recipient fails over. The time grows while other nodes do no better, because each move adds to their load.
+     */
+    private static final Backoff STALL_TIMEOUT = new Backoff(Duration.ofSeconds(6), Duration.ofSeconds(48));
 
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
 
@@ -107,6 +115,11 @@ public abstract class FailoverLink {
     private int nextNode;
     private long requestCount;
     private long usableNanos;
+
+    /** Since when acknowledgements can arrive over the sending connection. */
+    private long awaitingAcksNanos;
+
+    private Duration stallTimeout = STALL_TIMEOUT.first();
     private String lastFailure = "no node has answered";
 
     FailoverLink(Environment environment, NodeDialer.Port port, DomainJid server, String peerName, Listener listener) {
@@ -148,7 +161,7 @@ public abstract class FailoverLink {
     /** Sends a stanza, now or when a node is available. Returns false if too many are unacknowledged. */
     public boolean send(Stanza stanza) {
         NodeConnection connection = sending;
-        boolean added = output.add(stanza, connection == null ? null : connection::write);
+        boolean added = output.add(stanza, now(), connection == null ? null : connection::write);
         requestAckIfNeeded();
         return added;
     }
@@ -163,8 +176,16 @@ public abstract class FailoverLink {
         return output.bytes();
     }
 
+    /** Returns the age of the oldest stanza that no node has acknowledged, or zero. */
+    public final Duration backlogAge() {
+        return output.oldestAge(now());
+    }
+
     /** Pauses or resumes reading from the nodes, because the receiver is slow. */
     public final void reading(boolean on) {
+        if (paused && on) {
+            awaitingAcksNanos = now();
+        }
         paused = !on;
         connections.stream().filter(NodeConnection::isAuthenticated).forEach(each -> each.reading(on));
     }
@@ -261,6 +282,21 @@ public abstract class FailoverLink {
         return sending;
     }
 
+    /** Returns whether the sending connection's node has left a stanza unacknowledged for too long. */
+    final boolean isStalled() {
+        return sending != null
+                && !paused
+                && now() - awaitingAcksNanos > stallTimeout.toNanos()
+                && backlogAge().compareTo(stallTimeout) > 0;
+    }
+
+    /** Closes the sending connection. The caller has another one on which the link can continue. */
+    final void leaveStalledNode() {
+        String reason = "the node did not acknowledge a stanza within " + stallTimeout.toSeconds() + " s";
+        stallTimeout = STALL_TIMEOUT.after(stallTimeout);
+        Objects.requireNonNull(sending).abort(reason);
+    }
+
     private void tick() {
         if (state == State.CLOSED) {
             return;
@@ -333,6 +369,7 @@ public abstract class FailoverLink {
     /** Resends the unacknowledged stanzas over this connection, and sends all later ones over it. */
     final void sendOver(NodeConnection connection, boolean hasRequestedAck) {
         sending = connection;
+        awaitingAcksNanos = now();
         ackRequested = hasRequestedAck;
         output.resend(connection::write);
         requestAckIfNeeded();
@@ -352,6 +389,9 @@ public abstract class FailoverLink {
     final void onAcknowledged(long count) {
         ackRequested = false;
         output.acknowledge(count);
+        if (backlogAge().compareTo(STALL_TIMEOUT.first()) < 0) {
+            stallTimeout = STALL_TIMEOUT.first();
+        }
         requestAckIfNeeded();
         closeIfFinished();
         if (isOpen() && isWritable()) {

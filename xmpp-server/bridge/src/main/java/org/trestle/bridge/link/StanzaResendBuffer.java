@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -52,9 +53,11 @@ final class StanzaResendBuffer {
     private static final class Entry {
         final byte[] bytes;
         final @Nullable Request request;
+        final long addedNanos;
         boolean written;
 
-        Entry(byte[] bytes, @Nullable Request request) {
+        Entry(byte[] bytes, @Nullable Request request, long addedNanos) {
+            this.addedNanos = addedNanos;
             this.bytes = bytes;
             this.request = request;
         }
@@ -79,6 +82,11 @@ final class StanzaResendBuffer {
         return unacknowledged.isEmpty();
     }
 
+    /** Returns the age of the oldest unacknowledged stanza, or zero if there is none. */
+    Duration oldestAge(long nowNanos) {
+        return isEmpty() ? Duration.ZERO : Duration.ofNanos(nowNanos - unacknowledged.element().addedNanos);
+    }
+
     /** Returns the number of stanzas that nodes have acknowledged. */
     long acknowledged() {
         return acknowledged;
@@ -90,7 +98,7 @@ final class StanzaResendBuffer {
     }
 
     /** Adds a stanza, and writes it if there is a connection. Returns false if the buffer is full. */
-    boolean add(Stanza stanza, @Nullable Consumer<byte[]> connection) {
+    boolean add(Stanza stanza, long nowNanos, @Nullable Consumer<byte[]> connection) {
         byte[] encoded = encode(stanza);
         if (bytes + encoded.length > MAX_UNACKNOWLEDGED_BYTES) {
             return false;
@@ -100,7 +108,7 @@ final class StanzaResendBuffer {
             request = new Request(iq);
             requests.put(iq.id(), request);
         }
-        Entry entry = new Entry(encoded, request);
+        Entry entry = new Entry(encoded, request, nowNanos);
         unacknowledged.add(entry);
         bytes += encoded.length + OVERHEAD_BYTES;
         if (connection != null) {

@@ -95,6 +95,30 @@ final class ClientLinkTest {
     }
 
     @Test
+    void aNodeThatOnlySendsHeartbeatsIsLeftOnceAnotherHasAcceptedTheLogin() {
+        Socket a = session();
+        send("one");
+        nodes.pass(6000, a);
+        assertEquals(List.of(a), nodes.sockets);
+        nodes.pass(250, a);
+        assertFalse(a.closed);
+        Socket b = logIn("b");
+        assertTrue(a.aborted && b.take().startsWith("<resume"));
+        b.send("<resumed" + SM + " h='0'/>");
+        assertTrue(b.take().contains("'one'"));
+    }
+
+    @Test
+    void aStalledNodeThatCatchesUpKeepsTheSession() {
+        Socket a = session();
+        send("one");
+        nodes.pass(6250, a);
+        a.send("<a" + SM + " h='" + link.output.added() + "'/>");
+        assertTrue(logIn("b").closed);
+        assertFalse(a.closed);
+    }
+
+    @Test
     void aLostConnectionIsReplacedAtOnce() {
         session().link.closed("reset", false);
         assertTrue(logIn("b").take().startsWith("<resume"));

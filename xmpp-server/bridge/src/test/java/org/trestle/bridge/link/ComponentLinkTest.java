@@ -104,6 +104,42 @@ final class ComponentLinkTest {
     }
 
     @Test
+    void aNodeThatOnlySendsHeartbeatsIsLeftAndTheNextGetsMoreTime() {
+        connect();
+        send("one");
+        nodes.pass(6000, a, b);
+        assertFalse(a.closed);
+        nodes.pass(250, a, b);
+        assertTrue(a.aborted);
+        assertTrue(ids(b).contains("one"));
+
+        Socket c = accept("c");
+        nodes.pass(12_000, b, c);
+        assertFalse(b.closed);
+        nodes.pass(250, b, c);
+        assertTrue(ids(c).contains("one"));
+    }
+
+    @Test
+    void aStalledNodeIsKeptWhileNoOtherAnswers() {
+        connect();
+        send("one");
+        nodes.pass(20_000, a);
+        assertFalse(a.closed);
+    }
+
+    @Test
+    void acknowledgementsThatTheLinkHasNotReadAreNoStall() {
+        connect();
+        send("one");
+        link.reading(false);
+        nodes.pass(20_000);
+        link.reading(true);
+        nodes.pass(1000, a, b);
+        assertFalse(a.closed);
+    }
+
+    @Test
     void aThirdNodeTakesOverWhenBothFallSilentUntilTheyReturn() {
         connect(null, true);
         send("one");
@@ -113,8 +149,10 @@ final class ComponentLinkTest {
         assertTrue(ids(c).contains("one"));
 
         nodes.pass(2000, c);
+        c.send("<iq type='result' id='sequence-0'/><iq type='result' id='sequence-" + link.output.added() + "'/>");
         a = accept("a");
         nodes.pass(5000, a, c);
+        c.send("<iq type='result' id='sequence-" + link.output.added() + "'/>");
         nodes.pass(4000, a, accept("b"), c);
         assertTrue(c.take().endsWith("</stream:stream>"));
     }
@@ -181,6 +219,7 @@ final class ComponentLinkTest {
             nodes.pass(250, a, b);
             NodeList list = new NodeList(List.of(new NodeList.Node("d", "d", 1, 2, fingerprints)));
             a.send("<iq type='result' from='example.com' id='" + ids(a).get(0) + "'>" + list.element() + "</iq>");
+            a.send("<iq type='result' id='sequence-" + link.output.added() + "'/>");
             nodes.pass(4750, a, b);
         }
         assertEquals(List.of("renewed"), nodes.known.fingerprints());
