@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.capability.NodeContext;
@@ -14,6 +15,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.join.CallLocator;
 import org.trestle.feature.federation.admin.FederationCapability;
@@ -145,7 +147,15 @@ final class NodeCore {
                 .serve(
                         new NodeAddress(
                                 config.listen().address(), config.listen().component()),
-                        () -> CompletableFuture.supplyAsync(this::fingerprints, services.changes::submit));
+                        () -> CompletableFuture.supplyAsync(this::fingerprints, services.changes::submit),
+                        this::clusterCa);
+    }
+
+    private @Nullable String clusterCa() {
+        NodeIdentity identity = cluster.identity();
+        return identity == null
+                ? null
+                : CertificateFingerprint.of(identity.authorities().get(0));
     }
 
     private List<String> fingerprints() {

@@ -44,6 +44,7 @@ import org.trestle.operations.xmpp.XmppService;
 import org.trestle.operations.xmpp.XmppSettingsFactory;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.CertificateValidator;
+import org.trestle.runtime.pki.MemberCertificateSelector;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.process.ReverseOrderCloser;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
@@ -99,6 +100,7 @@ final class XmppAndTurnWiring {
                 new AcmeIssuer(options.acme(), issued, acmeNames),
                 timers::now,
                 timers::confirmedNow);
+        keys.keys().reserveNames(new MemberCertificateSelector(cluster::identity)::select);
         cluster.services(() -> {
             ServerIdentity own = keys.own();
             return new TlsCredential(own.key(), own.chain());

@@ -508,7 +508,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         NodeListQuery nodeList = new NodeListQuery(cluster())
                 .serve(
                         new NodeAddress("0.0.0.0", 5223),
-                        () -> CompletableFuture.completedFuture(List.of("3b".repeat(32))));
+                        () -> CompletableFuture.completedFuture(List.of("3b".repeat(32))),
+                        () -> "5a".repeat(32));
         fakes.add(new BridgeSetupCommands(new BridgeSetupCommands.Parts(spaces, callBridges, data, nodeList)));
         fakes.addCommands(
                 ConnectorCommands.definitions(), new ConnectorCommands(cluster(), callBridges, data, nodeList));

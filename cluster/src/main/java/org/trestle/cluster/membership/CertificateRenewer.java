@@ -78,6 +78,11 @@ public final class CertificateRenewer implements ClusterCertificates {
         this.health = health;
     }
 
+    /** Returns this member's present identity, or null while the node switches clusters. Thread-safe. */
+    public @Nullable NodeIdentity identity() {
+        return holder.identity();
+    }
+
     public void start() {
         host.tables().watch(TABLE, (before, after) -> {
             Row row = after == null ? before : after;

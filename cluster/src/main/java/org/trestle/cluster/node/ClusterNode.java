@@ -457,6 +457,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         return certificates;
     }
 
+    /** Returns this member's key and certificates, or null while the node switches clusters. */
+    public @Nullable NodeIdentity identity() {
+        return certificates.identity();
+    }
+
     public ClusterTime time() {
         return time;
     }

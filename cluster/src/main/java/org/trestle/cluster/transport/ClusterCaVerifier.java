@@ -17,7 +17,7 @@ import org.trestle.cluster.api.NodeId;
  * valid, and names exactly one node. It also trusts the {@linkplain TransportIdentity#memberCertificates recorded
  * certificates} of the members. The system trust store and host names are ignored.
  */
-final class ClusterCaVerifier {
+public final class ClusterCaVerifier {
     private static final String SERVER = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT = "1.3.6.1.5.5.7.3.2";
 
@@ -61,12 +61,23 @@ final class ClusterCaVerifier {
         if (purposes == null || !purposes.contains(asServer ? SERVER : CLIENT)) {
             throw new CertificateException("the certificate is not for a " + (asServer ? "server" : "client"));
         }
-        clock.check(issuer(certificate, withSuccessors(chain)), time);
+        clock.check(issuer(certificate, withSuccessors(authorities, chain)), time);
         return NodeIdSubjectAltName.of(certificate);
     }
 
+    /**
+     * Verifies that this CA or a successor has issued the first certificate of {@code chain} to a node. It ignores the
+     * dates, because it is for programs that do not have the cluster time.
+     */
+    public static void verifyMember(List<X509Certificate> chain, X509Certificate authority)
+            throws CertificateException {
+        issuer(chain.get(0), withSuccessors(List.of(authority), chain));
+        NodeIdSubjectAltName.of(chain.get(0));
+    }
+
     /** Returns the trusted CAs, and those in the chain that one of them has certified, directly or through each other. */
-    private List<X509Certificate> withSuccessors(List<X509Certificate> chain) throws CertificateException {
+    private static List<X509Certificate> withSuccessors(List<X509Certificate> authorities, List<X509Certificate> chain)
+            throws CertificateException {
         List<X509Certificate> trusted = new ArrayList<>(authorities);
         for (int i = Math.min(chain.size(), MAX_CHAIN_CERTIFICATES) - 1; i > 0; i--) {
             X509Certificate successor = chain.get(i);

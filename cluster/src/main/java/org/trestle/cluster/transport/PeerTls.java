@@ -48,18 +48,7 @@ final class PeerTls {
                 now,
                 new ClockSkewDetector(
                         message -> LOG.warn("this node and its peers reject each other's certificates: {}", message)));
-        // Include the CA certificate, so that a joining node that knows only its fingerprint can verify the chain.
-        List<X509Certificate> chain = new ArrayList<>();
-        chain.add(identity.certificate());
-        for (X509Certificate authority : identity.authorities()) {
-            if (authority
-                    .getSubjectX500Principal()
-                    .equals(identity.certificate().getIssuerX500Principal())) {
-                chain.add(authority);
-            }
-        }
-        chain.addAll(identity.lineage());
-        this.credential = new TlsCredential(identity.key(), chain);
+        this.credential = new TlsCredential(identity.key(), identity.chain());
         this.dialling = forNodes(SslContextBuilder.forClient().keyManager(credential.keys()));
         this.accepting = forNodes(SslContextBuilder.forServer(credential.keys()).clientAuth(ClientAuth.REQUIRE));
     }

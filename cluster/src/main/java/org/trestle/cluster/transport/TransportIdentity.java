@@ -2,6 +2,7 @@ package org.trestle.cluster.transport;
 
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.NodeId;
 
@@ -27,6 +28,21 @@ public interface TransportIdentity {
      */
     default List<X509Certificate> lineage() {
         return List.of();
+    }
+
+    /**
+     * Returns the certificate, its CA and the lineage. A peer that knows only the fingerprint of the CA, or of a former
+     * one, can verify this chain.
+     */
+    default List<X509Certificate> chain() {
+        List<X509Certificate> chain = new ArrayList<>(List.of(certificate()));
+        for (X509Certificate authority : authorities()) {
+            if (authority.getSubjectX500Principal().equals(certificate().getIssuerX500Principal())) {
+                chain.add(authority);
+            }
+        }
+        chain.addAll(lineage());
+        return chain;
     }
 
     /**

@@ -3,7 +3,7 @@ package org.trestle.bridge;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.address.NodeAddress;
+import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NodeOptionsReader;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.DomainName;
@@ -13,8 +13,6 @@ import org.trestle.runtime.config.Options;
  * The {@code trestle.bridge} options. A node ignores them, so the domain and the secret are null unless they are set.
  *
  * @param domain the bridge's component domain
- * @param nodes the component ports of the nodes, in order of preference
- * @param fingerprints the trusted node certificates, as lower-case hexadecimal SHA-256 hashes
  * @param janus the Janus program
  * @param participants the maximum number of participants in a call through Janus
  * @param data the directory for generated files, or null for the default
@@ -23,8 +21,7 @@ import org.trestle.runtime.config.Options;
 public record BridgeConfig(
         @Nullable String domain,
         @Nullable String secret,
-        List<NodeAddress> nodes,
-        List<String> fingerprints,
+        KnownNodes.Configured nodes,
         MediaChoice media,
         Path janus,
         int participants,
@@ -52,8 +49,7 @@ public record BridgeConfig(
         return new BridgeConfig(
                 domain(options),
                 options.textOrNull("trestle.bridge.secret"),
-                NodeOptionsReader.addresses(options, "trestle.bridge.nodes", NodeOptionsReader.COMPONENT_PORT),
-                NodeOptionsReader.fingerprints(options, "trestle.bridge.fingerprints"),
+                NodeOptionsReader.read(options, "trestle.bridge.", List.of()),
                 options.choice("trestle.bridge.media", MediaChoice.class),
                 options.path("trestle.bridge.janus"),
                 options.count("trestle.bridge.participants", 2, MAX_PARTICIPANTS),

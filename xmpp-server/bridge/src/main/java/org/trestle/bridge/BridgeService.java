@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -81,7 +80,7 @@ public final class BridgeService implements AutoCloseable {
         resolver = Executors.newFixedThreadPool(2, new DefaultThreadFactory("bridge-resolver", true));
         KnownNodes nodes = NodeListFile.load(
                 Objects.requireNonNullElse(config.data(), defaultState).resolve("nodes-" + domain),
-                new KnownNodes.Configured(config.nodes(), List.of(), config.fingerprints()),
+                config.nodes(),
                 resolver);
         String site = config.site().isEmpty() ? null : config.site();
         connections = new ComponentLink(

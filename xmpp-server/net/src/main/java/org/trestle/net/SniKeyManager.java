@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
@@ -28,9 +29,11 @@ import org.jspecify.annotations.Nullable;
 public final class SniKeyManager extends X509ExtendedKeyManager {
     private static final String OWN = "";
     private static final String SEPARATOR = "#";
+    private static final String RESERVED = "reserved-";
 
     private volatile Generation current;
     private volatile Generation previous;
+    private volatile Function<String, @Nullable ServerIdentity> reserved = name -> null;
 
     /**
      * An immutable snapshot of all certificates and their keys, by domain. The node's default certificate is stored
@@ -79,11 +82,28 @@ public final class SniKeyManager extends X509ExtendedKeyManager {
         current = Generation.of(previous.number() + 1, all);
     }
 
+    /**
+     * Sets the identities for server names that are not hosts. The function returns null for all other names. It is called
+     * in each handshake, and must not block.
+     */
+    public void reserveNames(Function<String, @Nullable ServerIdentity> identities) {
+        reserved = identities;
+    }
+
+    /** The alias changes with the chain, because the TLS provider caches the keys by alias. */
+    private static String reservedAlias(String name, ServerIdentity identity) {
+        return RESERVED + identity.chain().hashCode() + SEPARATOR + name;
+    }
+
     @Override
     public @Nullable String chooseEngineServerAlias(
             String keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
         Generation now = current;
         String requestedName = engine == null ? OWN : serverName(engine);
+        ServerIdentity special = reserved.apply(requestedName);
+        if (special != null) {
+            return fits(keyType, special.key().getAlgorithm()) ? reservedAlias(requestedName, special) : null;
+        }
         String name = identityName(now, requestedName);
         ServerIdentity identity = now.identities().get(name);
         boolean fits = identity != null && fits(keyType, identity.key().getAlgorithm());
@@ -150,6 +170,11 @@ public final class SniKeyManager extends X509ExtendedKeyManager {
             return null;
         }
         int separator = alias.indexOf(SEPARATOR);
+        if (alias.startsWith(RESERVED)) {
+            String name = alias.substring(separator + 1);
+            ServerIdentity special = reserved.apply(name);
+            return special != null && alias.equals(reservedAlias(name, special)) ? special : null;
+        }
         String number = alias.substring(0, separator);
         for (Generation generation : List.of(current, previous)) {
             if (number.equals(Integer.toString(generation.number()))) {

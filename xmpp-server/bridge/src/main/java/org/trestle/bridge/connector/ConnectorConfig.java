@@ -44,10 +44,10 @@ public record ConnectorConfig(
             throw options.invalid(PREFIX + "client-port", "another port than component-port");
         }
         return new ConnectorConfig(
-                new KnownNodes.Configured(
-                        NodeOptionsReader.addresses(options, PREFIX + "nodes", NodeOptionsReader.COMPONENT_PORT),
-                        NodeOptionsReader.addresses(options, PREFIX + "client-nodes", NodeOptionsReader.CLIENT_PORT),
-                        NodeOptionsReader.fingerprints(options, PREFIX + "fingerprints")),
+                NodeOptionsReader.read(
+                        options,
+                        PREFIX,
+                        NodeOptionsReader.addresses(options, PREFIX + "client-nodes", NodeOptionsReader.CLIENT_PORT)),
                 secrets(options),
                 options.list(PREFIX + "domains", "a list of domains, such as [\"example.com\"]", DomainName::of),
                 componentPort,

@@ -163,6 +163,9 @@ public final class ClientLink extends FailoverLink {
         StreamFailure failure = StreamFailure.read(element);
         if (failure.condition().equals("temporary-auth-failure")) {
             connection.close("the node cannot check the login now (" + failure + ")");
+        } else if (!recordRefusal(connection)) {
+            connection.close(
+                    "the server has refused the login (" + failure + "), but may not be a member of the cluster");
         } else if (loginReported) {
             fail(new StreamFailure("not-authorized", "the cluster no longer accepts this login (" + failure + ")"));
         } else {

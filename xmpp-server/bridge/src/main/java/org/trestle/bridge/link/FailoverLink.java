@@ -3,9 +3,11 @@ package org.trestle.bridge.link;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,6 +49,9 @@ public abstract class FailoverLink {
      * a recipient fails over. The time grows while other nodes do no better, because each move adds to their load.
      */
     private static final Backoff STALL_TIMEOUT = new Backoff(Duration.ofSeconds(6), Duration.ofSeconds(48));
+
+    /** How long to avoid a server whose refusal was not believed. Each attempt may count as a failed login. */
+    private static final Duration DOUBTED_REFUSAL_DELAY = Duration.ofSeconds(10);
 
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
 
@@ -103,6 +108,9 @@ public abstract class FailoverLink {
 
     /** The last failure of each node, so that a failure that repeats is logged once. */
     private final Map<NodeAddress, String> failures = new HashMap<>();
+
+    /** The servers that have refused the peer since a node last accepted it. */
+    private final Set<NodeAddress> refusals = new HashSet<>();
 
     private final Map<NodeAddress, Long> retryAfterNanos = new HashMap<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -362,6 +370,7 @@ public abstract class FailoverLink {
     /** Records that a node has accepted the peer. */
     final void onAccepted(NodeConnection connection) {
         failures.remove(connection.node());
+        refusals.clear();
         log.info("connected to {} as {}", connection.node(), peerName);
         connection.reading(!paused);
     }
@@ -445,7 +454,8 @@ public abstract class FailoverLink {
                 log.warn("{} is not connected to {}: {}; will retry", peerName, connection.node(), reason);
             }
         }
-        retryAfterNanos.put(connection.node(), now() + (connection.wasAnswered() ? refusedDelay() : TICK).toNanos());
+        Duration delay = refusals.contains(connection.node()) ? DOUBTED_REFUSAL_DELAY : refusedDelay();
+        retryAfterNanos.put(connection.node(), now() + (connection.wasAnswered() ? delay : TICK).toNanos());
         onConnectionLost(connection);
         connectIfNeeded();
     }
@@ -457,6 +467,19 @@ public abstract class FailoverLink {
     private boolean isFinal(NodeConnection connection, StreamFailure failure) {
         return connection.isAuthenticated()
                 ? !isTransient(failure)
-                : failure.isRefusal() && connections.stream().noneMatch(NodeConnection::isAuthenticated);
+                : failure.isRefusal()
+                        && connections.stream().noneMatch(NodeConnection::isAuthenticated)
+                        && recordRefusal(connection);
+    }
+
+    /**
+     * Records that a server has refused the peer, and returns whether that is the cluster's decision. A server that has not
+     * proved its membership may be a reinstalled machine, so most known addresses must agree with it.
+     */
+    final boolean recordRefusal(NodeConnection connection) {
+        refusals.add(connection.node());
+        List<NodeAddress> addresses = environment.nodes().addresses(port);
+        return connection.isClusterMember()
+                || 2 * addresses.stream().filter(refusals::contains).count() > addresses.size();
     }
 }

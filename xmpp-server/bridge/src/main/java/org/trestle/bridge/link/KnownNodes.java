@@ -23,9 +23,18 @@ public final class KnownNodes {
      *
      * @param components the addresses of the component ports, in order of preference
      * @param clients the addresses of the client ports, in order of preference
-     * @param fingerprints the fingerprints of the trusted certificates; see {@link NodeCertificateVerifier}
+     * @param fingerprints the fingerprints of the trusted certificates
+     * @param clusterCa the fingerprint of the cluster's CA; see {@link NodeTrustPolicy}
      */
-    public record Configured(List<NodeAddress> components, List<NodeAddress> clients, List<String> fingerprints) {}
+    public record Configured(
+            List<NodeAddress> components,
+            List<NodeAddress> clients,
+            List<String> fingerprints,
+            @Nullable String clusterCa) {
+        public Configured(List<NodeAddress> components, List<NodeAddress> clients, List<String> fingerprints) {
+            this(components, clients, fingerprints, null);
+        }
+    }
 
     private final Configured configured;
     private final Consumer<NodeList> onChange;
@@ -34,6 +43,7 @@ public final class KnownNodes {
     private final Map<NodeAddress, String> nodeIds = new HashMap<>();
 
     private NodeList learned;
+    private @Nullable String presentedFingerprint;
     private @Nullable Long refreshedNanos;
 
     /**
@@ -69,12 +79,28 @@ public final class KnownNodes {
         return host.startsWith("127.") || host.equals("::1") || host.equals("localhost");
     }
 
+    /** Returns the fingerprint of the newest known CA of the cluster, or null. */
+    @Nullable
+    String clusterCa() {
+        return learned.clusterCa() == null ? configured.clusterCa() : learned.clusterCa();
+    }
+
+    /** Returns the nodes' certificates for clients. A report with a CA supersedes the configured ones, which may be stolen. */
     List<String> fingerprints() {
-        return Stream.concat(
-                        configured.fingerprints().stream(),
-                        learned.nodes().stream().flatMap(node -> node.fingerprints().stream()))
-                .distinct()
-                .toList();
+        return learned.clusterCa() == null
+                ? Stream.concat(configured.fingerprints().stream(), fingerprints(learned))
+                        .distinct()
+                        .toList()
+                : fingerprints(learned).toList();
+    }
+
+    private static Stream<String> fingerprints(NodeList list) {
+        return list.nodes().stream().flatMap(node -> node.fingerprints().stream());
+    }
+
+    /** Records the certificate of the latest successful handshake. */
+    void presented(String fingerprint) {
+        presentedFingerprint = fingerprint;
     }
 
     /** Records which node has answered at an address. */
@@ -114,7 +140,12 @@ public final class KnownNodes {
                     .findFirst()
                     .orElse(node));
         }
-        NodeList next = new NodeList(merged);
+        // A proxy that terminates TLS with a certificate of its own could never prove that it is a member.
+        boolean isBehindProxy = clusterCa() == null
+                && presentedFingerprint != null
+                && fingerprints(reported).noneMatch(presentedFingerprint::equals);
+        NodeList next = new NodeList(
+                merged, isBehindProxy || reported.clusterCa() == null ? learned.clusterCa() : reported.clusterCa());
         if (!next.equals(learned)) {
             learned = next;
             nodeIds.keySet().retainAll(addresses(NodeDialer.Port.COMPONENT));

@@ -13,13 +13,16 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -30,21 +33,22 @@ import org.trestle.base.error.FailureCauses;
 public final class NettyNodeDialer implements NodeDialer {
     private final EventLoop loop;
     private final Executor resolver;
-    private final KnownNodes nodes;
+    private final NodeTrustPolicy componentTrust;
+    private final NodeTrustPolicy clientTrust;
 
     /** @param resolver runs the name lookups and the TLS setup, which block */
     public NettyNodeDialer(EventLoop loop, Executor resolver, KnownNodes nodes) {
         this.loop = loop;
         this.resolver = resolver;
-        this.nodes = nodes;
+        componentTrust = new NodeTrustPolicy(nodes, Port.COMPONENT);
+        clientTrust = new NodeTrustPolicy(nodes, Port.CLIENT);
     }
 
     @Override
     public NodeSocket connect(NodeAddress node, Port port, String domain, NodeSocket.Listener listener) {
-        ChannelSocket socket = new ChannelSocket(port, listener);
-        List<String> fingerprints = nodes.fingerprints();
+        ChannelSocket socket = new ChannelSocket(node, port, domain, listener);
         try {
-            resolver.execute(() -> loop.execute(prepare(socket, node, domain, fingerprints)));
+            resolver.execute(() -> loop.execute(prepare(socket)));
         } catch (RejectedExecutionException busy) {
             loop.execute(() -> listener.closed("too many name lookups are pending", false));
         }
@@ -52,13 +56,14 @@ public final class NettyNodeDialer implements NodeDialer {
     }
 
     /** Does the blocking part of a connection attempt, and returns the rest. */
-    private static Runnable prepare(ChannelSocket socket, NodeAddress node, String domain, List<String> fingerprints) {
+    private static Runnable prepare(ChannelSocket socket) {
+        NodeAddress node = socket.node;
         try {
             InetAddress address = InetAddress.getByName(node.host());
             // A component's handshake does not reveal its secret, but a client's login does.
             SSLEngine tls = socket.port == Port.COMPONENT && address.isLoopbackAddress()
                     ? null
-                    : NodeCertificateVerifier.engine(node, domain, fingerprints);
+                    : socket.verifier.engine(node.port());
             return () -> socket.open(address, node.port(), tls);
         } catch (UnknownHostException unknown) {
             return () -> socket.listener.closed("the name " + node.host() + " does not resolve", false);
@@ -68,15 +73,24 @@ public final class NettyNodeDialer implements NodeDialer {
     }
 
     private final class ChannelSocket extends SimpleChannelInboundHandler<ByteBuf> implements NodeSocket {
+        final NodeAddress node;
         final Port port;
         final NodeSocket.Listener listener;
+        final NodeCertificateVerifier verifier;
+        private final NodeTrustPolicy trust;
         private @Nullable Channel channel;
         private @Nullable SSLEngine tls;
         private boolean closed;
+        private boolean hasStartedTls;
+        private boolean isVerified;
+        private boolean isClusterMember;
 
-        ChannelSocket(Port port, NodeSocket.Listener listener) {
+        ChannelSocket(NodeAddress node, Port port, String domain, NodeSocket.Listener listener) {
+            this.node = node;
             this.port = port;
             this.listener = listener;
+            trust = port == Port.COMPONENT ? componentTrust : clientTrust;
+            verifier = trust.verifier(node, domain);
         }
 
         void open(InetAddress address, int number, @Nullable SSLEngine engine) {
@@ -115,7 +129,25 @@ public final class NettyNodeDialer implements NodeDialer {
 
         @Override
         public void startTls() {
+            hasStartedTls = true;
             Objects.requireNonNull(channel).pipeline().addFirst(new SslHandler(Objects.requireNonNull(tls)));
+        }
+
+        @Override
+        public void userEventTriggered(ChannelHandlerContext context, Object event) throws SSLException {
+            if (event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
+                List<X509Certificate> chain = Stream.of(
+                                Objects.requireNonNull(tls).getSession().getPeerCertificates())
+                        .map(X509Certificate.class::cast)
+                        .toList();
+                isVerified = true;
+                isClusterMember = trust.onHandshake(node, verifier, chain);
+            }
+        }
+
+        @Override
+        public boolean isClusterMember() {
+            return isClusterMember;
         }
 
         @Override
@@ -127,6 +159,9 @@ public final class NettyNodeDialer implements NodeDialer {
 
         @Override
         public void close() {
+            if (!closed && !isVerified) {
+                trust.onFailure(node, hasStartedTls);
+            }
             closed = true;
             if (channel != null) {
                 channel.close();
@@ -143,6 +178,7 @@ public final class NettyNodeDialer implements NodeDialer {
 
         @Override
         public void channelActive(ChannelHandlerContext context) {
+            hasStartedTls = tls != null && port == Port.COMPONENT;
             listener.connected();
         }
 

@@ -4,46 +4,58 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import javax.net.ssl.SSLContext;
+import java.util.Optional;
 import javax.net.ssl.SSLEngine;
-import org.trestle.base.address.NodeAddress;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.transport.ClusterCaVerifier;
 import org.trestle.net.SubjectAltNames;
 
 /**
- * Verifies a node's certificate. It is accepted if its fingerprint is known, which covers self-signed certificates, or
- * if the host's trust store vouches for it and it names the XMPP domain or the node.
+ * Verifies the certificate in one handshake with a node, as {@link NodeTrustPolicy} has decided.
+ *
+ * @param serverName the name that the handshake asks for
+ * @param clusterCa the fingerprint of the CA whose members are accepted, or null
+ * @param fingerprints the certificates that are accepted without that CA
+ * @param names a certificate for one of these is accepted if the host's trust store vouches for it
  */
-final class NodeCertificateVerifier implements ChainTrustManager.Verifier {
-    private final List<String> fingerprints;
-    private final List<String> names;
+record NodeCertificateVerifier(
+        String serverName, @Nullable String clusterCa, List<String> fingerprints, List<String> names)
+        implements ChainTrustManager.Verifier {
+    private static final String REMEDY = "run \"trestle bridge init\" or \"trestle connector init\" again";
 
-    NodeCertificateVerifier(List<String> fingerprints, List<String> names) {
-        this.fingerprints = fingerprints;
-        this.names = names;
-    }
-
-    /** Creates the TLS client for one connection. It may block. */
-    static SSLEngine engine(NodeAddress node, String domain, List<String> fingerprints)
-            throws GeneralSecurityException {
-        SSLContext context = new ChainTrustManager(
-                        List.of(), new NodeCertificateVerifier(fingerprints, List.of(domain, node.host())))
-                .clientContext();
-        SSLEngine engine = context.createSSLEngine(SubjectAltNames.ascii(domain), node.port());
+    /** Creates the TLS client. It may block. */
+    SSLEngine engine(int port) throws GeneralSecurityException {
+        SSLEngine engine =
+                new ChainTrustManager(List.of(), this).clientContext().createSSLEngine(serverName, port);
         engine.setUseClientMode(true);
         return engine;
     }
 
+    /** Returns the cluster's CA if the chain contains it. {@link #verify} accepts such a chain only from a member. */
+    Optional<X509Certificate> authorityIn(List<X509Certificate> chain) {
+        return chain.stream()
+                .filter(each -> CertificateFingerprint.of(each).equals(clusterCa))
+                .findFirst();
+    }
+
     @Override
     public void verify(List<X509Certificate> chain, boolean isServer) throws CertificateException {
+        Optional<X509Certificate> authority = authorityIn(chain);
+        if (authority.isPresent()) {
+            ClusterCaVerifier.verifyMember(chain, authority.get());
+            return;
+        }
         String fingerprint = CertificateFingerprint.of(chain.get(0));
         if (fingerprints.contains(fingerprint)) {
             return;
         }
-        String refusal = "the node's certificate is not trusted; if it was replaced, run \"trestle bridge init\" or"
-                + " \"trestle connector init\" again, or add its fingerprint " + fingerprint
-                + " to the option fingerprints, and restart this program";
+        String refusal = clusterCa == null
+                ? "the node's certificate is not trusted; if it was replaced, " + REMEDY + ", or add its fingerprint "
+                        + fingerprint + " to the option fingerprints"
+                : "the server is not trusted, because it has no certificate from the cluster's CA; if the cluster was rebuilt, "
+                        + REMEDY;
         if (names.stream().noneMatch(name -> SubjectAltNames.covers(chain.get(0), name))) {
             throw new CertificateException(refusal);
         }

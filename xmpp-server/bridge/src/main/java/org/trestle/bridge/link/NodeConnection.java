@@ -72,6 +72,10 @@ abstract class NodeConnection implements NodeSocket.Listener {
         return authenticated;
     }
 
+    final boolean isClusterMember() {
+        return socket != null && socket.isClusterMember();
+    }
+
     final void markAuthenticated() {
         authenticated = true;
     }

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -34,7 +35,8 @@ public final class NodeListFile {
 
     private NodeListFile(Path file, KnownNodes.Configured configured) {
         this.file = file;
-        String text = configured.components() + " " + configured.clients() + " " + configured.fingerprints();
+        String text = configured.components() + " " + configured.clients() + " " + configured.fingerprints()
+                + Objects.toString(configured.clusterCa(), "");
         this.firstLine = "configuration " + UUID.nameUUIDFromBytes(text.getBytes(UTF_8)) + "\n";
     }
 

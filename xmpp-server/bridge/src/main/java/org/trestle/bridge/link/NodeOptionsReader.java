@@ -2,6 +2,8 @@ package org.trestle.bridge.link;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
@@ -9,7 +11,7 @@ import org.trestle.runtime.config.Options;
 /** Reads the options that name the nodes, for the packaged call bridge and the connector. */
 public final class NodeOptionsReader {
     public static final int CLIENT_PORT = 5222;
-    public static final int COMPONENT_PORT = 5223;
+    private static final int COMPONENT_PORT = 5223;
 
     private NodeOptionsReader() {}
 
@@ -24,14 +26,38 @@ public final class NodeOptionsReader {
         return nodes.stream().distinct().toList();
     }
 
-    /** Returns fingerprints as lower-case hexadecimal SHA-256 hashes. */
-    public static List<String> fingerprints(Options options, String name) throws ConfigurationException {
-        return options.list(name, "a list of SHA-256 fingerprints, each of 64 hexadecimal digits", text -> {
-            String digits = text.replace(":", "").toLowerCase(Locale.ROOT);
-            if (!digits.matches("[0-9a-f]{64}")) {
-                throw new IllegalArgumentException("invalid fingerprint");
-            }
-            return digits;
-        });
+    /** Reads the options of the section {@code prefix} that both programs have. */
+    public static KnownNodes.Configured read(Options options, String prefix, List<NodeAddress> clients)
+            throws ConfigurationException {
+        return new KnownNodes.Configured(
+                addresses(options, prefix + "nodes", COMPONENT_PORT),
+                clients,
+                options.list(
+                        prefix + "fingerprints",
+                        "a list of SHA-256 fingerprints, each of 64 hexadecimal digits",
+                        NodeOptionsReader::fingerprint),
+                optional(
+                        options,
+                        prefix + "cluster-ca",
+                        "a SHA-256 fingerprint of 64 hexadecimal digits",
+                        NodeOptionsReader::fingerprint));
+    }
+
+    private static @Nullable String optional(
+            Options options, String name, String expected, UnaryOperator<String> parser) throws ConfigurationException {
+        String text = options.textOrNull(name);
+        try {
+            return text == null ? null : parser.apply(text);
+        } catch (IllegalArgumentException invalid) {
+            throw options.invalid(name, expected + ", or null");
+        }
+    }
+
+    private static String fingerprint(String text) {
+        String digits = text.replace(":", "").toLowerCase(Locale.ROOT);
+        if (!digits.matches("[0-9a-f]{64}")) {
+            throw new IllegalArgumentException("invalid fingerprint");
+        }
+        return digits;
     }
 }

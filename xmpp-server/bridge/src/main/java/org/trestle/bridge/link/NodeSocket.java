@@ -24,6 +24,9 @@ public interface NodeSocket {
     /** Starts TLS. Later writes leave the host only after the node's certificate has been verified. */
     void startTls();
 
+    /** Returns whether the server has proved that it is a member of the cluster. It can be asked after the close. */
+    boolean isClusterMember();
+
     /** Pauses or resumes reading. */
     void reading(boolean on);
 

@@ -172,6 +172,15 @@ final class ClientLinkTest {
     }
 
     @Test
+    void aRefusalFromOutsideTheClusterDoesNotEndTheSession() {
+        session().link.closed("reset", false);
+        nodes.socket("b").isMember = false;
+        receivePassword("b").send(saslFailure("not-authorized"));
+        assertTrue(logIn("c").take().startsWith("<resume"));
+        assertEquals(List.of(), nodes.events);
+    }
+
+    @Test
     void theEndOfTheStreamReportsOnlyTheDeliveredStanzas() {
         Socket a = session();
         send("one");

@@ -266,6 +266,17 @@ final class ComponentLinkTest {
     }
 
     @Test
+    void serversThatProveNoMembershipAreBelievedOnlyIfMostRefuse() {
+        new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes).start();
+        for (String host : List.of("a", "b")) {
+            assertEquals(List.of(), nodes.events);
+            nodes.socket(host).isMember = false;
+            accept(host, ScriptedNodes.streamError("host-unknown"));
+        }
+        assertEquals(List.of("failed: host-unknown"), nodes.events);
+    }
+
+    @Test
     void thePackagedBridgeRetriesAfterARevocation() {
         connect(null, false);
         a.send(ScriptedNodes.streamError("not-authorized"));

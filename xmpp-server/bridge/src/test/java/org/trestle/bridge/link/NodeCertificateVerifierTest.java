@@ -20,10 +20,11 @@ final class NodeCertificateVerifierTest {
             chain[0] = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(pem);
         }
         String fingerprint = CertificateFingerprint.of(chain[0]);
-        new NodeCertificateVerifier(List.of(fingerprint), List.of("other.example")).verify(List.of(chain), true);
+        new NodeCertificateVerifier("example.com", null, List.of(fingerprint), List.of("other.example"))
+                .verify(List.of(chain), true);
 
         NodeCertificateVerifier byName =
-                new NodeCertificateVerifier(List.of("0".repeat(64)), SubjectAltNames.of(chain[0]));
+                new NodeCertificateVerifier("example.com", null, List.of("0".repeat(64)), SubjectAltNames.of(chain[0]));
         String refusal =
                 String.valueOf(assertThrows(CertificateException.class, () -> byName.verify(List.of(chain), true))
                         .getMessage());

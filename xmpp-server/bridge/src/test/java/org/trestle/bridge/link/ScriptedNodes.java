@@ -39,6 +39,7 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
         final String host;
         final NodeSocket.Listener link;
         private final StringBuilder written = new StringBuilder();
+        boolean isMember = true;
         boolean secured;
         boolean closed;
         boolean aborted;
@@ -67,6 +68,11 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
         @Override
         public void startTls() {
             secured = true;
+        }
+
+        @Override
+        public boolean isClusterMember() {
+            return isMember;
         }
 
         @Override

@@ -73,7 +73,7 @@ public final class ConnectorCommands {
                                 + "  secrets = " + NodeListQuery.list(secrets.stream()) + "\n"
                                 + "  nodes = " + values.componentNodes() + "\n"
                                 + "  client-nodes = " + values.clientNodes() + "\n"
-                                + "  fingerprints = " + values.fingerprints() + "\n"
+                                + values.sharedLines()
                                 + "}\n")
                         .getBytes(StandardCharsets.UTF_8);
         String written = "the configuration of the connector is in ";

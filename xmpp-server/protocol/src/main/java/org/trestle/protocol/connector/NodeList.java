@@ -1,11 +1,16 @@
 package org.trestle.protocol.connector;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.protocol.xml.Element;
 
-/** The members of a cluster that serve XMPP, as a connector learns them. */
-public record NodeList(List<Node> nodes) {
+/**
+ * The members of a cluster that serve XMPP, as a connector learns them.
+ *
+ * @param clusterCa the fingerprint of the cluster's CA; null unless all members can present a certificate from it
+ */
+public record NodeList(List<Node> nodes, @Nullable String clusterCa) {
     /** The content of the IQ that asks the server for this list. */
     public static final Element REQUEST =
             Element.of("nodes", ConnectorProtocol.NAMESPACE).build();
@@ -25,6 +30,13 @@ public record NodeList(List<Node> nodes) {
 
     public NodeList {
         nodes = List.copyOf(nodes);
+        if (clusterCa != null && !clusterCa.matches("[0-9a-f]{64}")) {
+            throw new IllegalArgumentException("the attribute cluster-ca is not a SHA-256 fingerprint");
+        }
+    }
+
+    public NodeList(List<Node> nodes) {
+        this(nodes, null);
     }
 
     /**
@@ -33,18 +45,20 @@ public record NodeList(List<Node> nodes) {
      * @throws IllegalArgumentException if a node lacks an attribute or has an invalid address
      */
     public static NodeList read(Element list) {
-        return new NodeList(list.children().stream()
-                .filter(node -> node.is("node", ConnectorProtocol.NAMESPACE))
-                .map(node -> new Node(
-                        required(node, "id"),
-                        required(node, "host"),
-                        Integer.parseInt(required(node, "component-port")),
-                        Integer.parseInt(required(node, "client-port")),
-                        node.children().stream()
-                                .filter(child -> child.is("fingerprint", ConnectorProtocol.NAMESPACE))
-                                .map(Element::text)
-                                .toList()))
-                .toList());
+        return new NodeList(
+                list.children().stream()
+                        .filter(node -> node.is("node", ConnectorProtocol.NAMESPACE))
+                        .map(node -> new Node(
+                                required(node, "id"),
+                                required(node, "host"),
+                                Integer.parseInt(required(node, "component-port")),
+                                Integer.parseInt(required(node, "client-port")),
+                                node.children().stream()
+                                        .filter(child -> child.is("fingerprint", ConnectorProtocol.NAMESPACE))
+                                        .map(Element::text)
+                                        .toList()))
+                        .toList(),
+                list.attribute("cluster-ca"));
     }
 
     private static String required(Element node, String name) {
@@ -57,6 +71,9 @@ public record NodeList(List<Node> nodes) {
 
     public Element element() {
         Element.Builder list = Element.of("nodes", ConnectorProtocol.NAMESPACE);
+        if (clusterCa != null) {
+            list.attribute("cluster-ca", clusterCa);
+        }
         for (Node node : nodes) {
             Element.Builder element = Element.of("node", ConnectorProtocol.NAMESPACE)
                     .attribute("id", node.id())

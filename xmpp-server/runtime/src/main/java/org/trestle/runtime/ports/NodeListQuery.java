@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -21,7 +22,10 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Collects the ports and certificates of all nodes, for packaged call bridges and connectors. Thread-safe. */
 public final class NodeListQuery {
-    /** A node answers with one row: its component port, followed by the fingerprints of its certificates. */
+    /**
+     * A node's first row has its component port, followed by the fingerprints of its certificates. An optional second row has
+     * the fingerprint of the cluster's CA.
+     */
     private static final String SUBJECT = "component-port";
 
     private static final int DEFAULT_COMPONENT_PORT = 5223;
@@ -31,8 +35,13 @@ public final class NodeListQuery {
     private final ClusterQuery query;
     private volatile boolean listensOnAll;
 
-    /** The values of the options that name the nodes, as HOCON lists. */
-    public record OptionValues(String componentNodes, String clientNodes, String fingerprints) {}
+    /**
+     * The options that name the nodes.
+     *
+     * @param componentNodes a HOCON list, like {@code clientNodes}
+     * @param sharedLines the lines that are the same for a call bridge and a connector
+     */
+    public record OptionValues(String componentNodes, String clientNodes, String sharedLines) {}
 
     public NodeListQuery(Cluster cluster) {
         this.cluster = cluster;
@@ -45,16 +54,21 @@ public final class NodeListQuery {
      * @param listen the address and the component port on which this node listens
      * @param fingerprints supplies the fingerprints of this node's certificates, the default one first, once the node has
      *     applied its pending settings. A new domain replaces the self-signed certificate
+     * @param clusterCa supplies the fingerprint of the CA that has certified this node, or null
      */
-    public NodeListQuery serve(NodeAddress listen, Supplier<CompletionStage<List<String>>> fingerprints) {
+    public NodeListQuery serve(
+            NodeAddress listen,
+            Supplier<CompletionStage<List<String>>> fingerprints,
+            Supplier<@Nullable String> clusterCa) {
         listensOnAll = List.of("0.0.0.0", "::").contains(listen.host());
         query.register(
                 SUBJECT,
-                parameter -> fingerprints
-                        .get()
-                        .thenApply(values ->
-                                List.of(Stream.concat(Stream.of(String.valueOf(listen.port())), values.stream())
-                                        .toList())));
+                parameter -> fingerprints.get().thenApply(values -> {
+                    List<String> first = Stream.concat(Stream.of(String.valueOf(listen.port())), values.stream())
+                            .toList();
+                    String authority = cluster.level() >= Cluster.LEVEL_READ_CONDITIONS ? clusterCa.get() : null;
+                    return authority == null ? List.of(first) : List.of(first, List.of(authority));
+                }));
         return this;
     }
 
@@ -66,15 +80,17 @@ public final class NodeListQuery {
 
     private CompletionStage<NodeList> query(ClusterStatus status, List<ClusterStatus.Peer> members) {
         return query.query(SUBJECT).thenApply(replies -> {
-            int ownPort = members.stream()
+            List<List<String>> own = members.stream()
                     .filter(peer -> peer.id().equals(status.self()))
-                    .flatMap(peer -> row(replies, peer, status).stream().limit(1))
-                    .mapToInt(Integer::parseInt)
-                    .findFirst()
-                    .orElse(DEFAULT_COMPONENT_PORT);
+                    .flatMap(peer -> rows(replies, peer, status).stream())
+                    .toList();
+            int ownPort = own.isEmpty()
+                    ? DEFAULT_COMPONENT_PORT
+                    : Integer.parseInt(own.get(0).get(0));
             List<NodeList.Node> nodes = new ArrayList<>();
             for (ClusterStatus.Peer peer : members) {
-                List<String> row = row(replies, peer, status);
+                List<String> row =
+                        rows(replies, peer, status).stream().findFirst().orElse(List.of());
                 nodes.add(new NodeList.Node(
                         peer.id().value(),
                         peer.cluster().host(),
@@ -82,13 +98,13 @@ public final class NodeListQuery {
                         peer.client().port(),
                         row.stream().skip(1).toList()));
             }
-            return new NodeList(nodes);
+            return new NodeList(nodes, own.size() > 1 ? own.get(1).get(0) : null);
         });
     }
 
-    private static List<String> row(ClusterQuery.Replies replies, ClusterStatus.Peer peer, ClusterStatus status) {
-        List<List<String>> rows = replies.rows().getOrDefault(ClusterQuery.name(peer, status.peers()), List.of());
-        return rows.isEmpty() ? List.of() : rows.get(0);
+    private static List<List<String>> rows(
+            ClusterQuery.Replies replies, ClusterStatus.Peer peer, ClusterStatus status) {
+        return replies.rows().getOrDefault(ClusterQuery.name(peer, status.peers()), List.of());
     }
 
     /**
@@ -104,8 +120,8 @@ public final class NodeListQuery {
                                 ClusterStatus.Peer::id, cluster.sites().nearestTo(site))
                         .thenComparing(peer -> !peer.id().equals(status.self())))
                 .toList();
-        List<NodeList.Node> nodes =
-                Await.done(query(status, preferred), QUERY_TIMEOUT).nodes();
+        NodeList reported = Await.done(query(status, preferred), QUERY_TIMEOUT);
+        List<NodeList.Node> nodes = reported.nodes();
         for (int i = 0; i < nodes.size(); i++) {
             if (nodes.get(i).fingerprints().isEmpty()) {
                 request.progress(preferred.get(i).name() + " did not answer, so its certificate is not listed; the"
@@ -116,7 +132,14 @@ public final class NodeListQuery {
         return new OptionValues(
                 addresses(nodes, overLoopback, NodeList.Node::componentPort),
                 addresses(nodes, overLoopback, NodeList.Node::clientPort),
-                list(nodes.stream().flatMap(node -> node.fingerprints().stream())));
+                sharedLines(reported));
+    }
+
+    private static String sharedLines(NodeList reported) {
+        String lines = "  fingerprints = "
+                + list(reported.nodes().stream().flatMap(node -> node.fingerprints().stream())) + "\n";
+        String clusterCa = reported.clusterCa();
+        return clusterCa == null ? lines : lines + "  cluster-ca = " + ConfigUtil.quoteString(clusterCa) + "\n";
     }
 
     private static String addresses(List<NodeList.Node> nodes, String overLoopback, ToIntFunction<NodeList.Node> port) {

@@ -146,6 +146,11 @@ final class SimDialer implements NodeDialer {
         public void startTls() {}
 
         @Override
+        public boolean isClusterMember() {
+            return true;
+        }
+
+        @Override
         public void reading(boolean on) {
             if (!on) {
                 throw new UnsupportedOperationException("the simulated program always reads");

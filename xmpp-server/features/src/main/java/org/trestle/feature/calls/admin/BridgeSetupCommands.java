@@ -223,7 +223,7 @@ public final class BridgeSetupCommands implements Subsystem {
                 + "  domain = " + ConfigUtil.quoteString(bridge.name() + "." + domain) + "\n"
                 + "  secret = " + ConfigUtil.quoteString(bridge.secret().reveal()) + "\n"
                 + "  nodes = " + nodes.componentNodes() + "\n"
-                + "  fingerprints = " + nodes.fingerprints() + "\n"
+                + nodes.sharedLines()
                 + "}\n";
     }
 
