@@ -163,7 +163,7 @@ public final class ComponentLink extends FailoverLink {
                     .max(Comparator.comparing(each -> addresses().indexOf(each.node())))
                     .ifPresent(each -> {
                         log.info("leaving {}, because two other nodes are connected", each.node());
-                        each.closeGracefully();
+                        each.leave();
                     });
         }
     }
@@ -198,7 +198,7 @@ public final class ComponentLink extends FailoverLink {
             if (other != connection
                     && isResponsive(other)
                     && environment.nodes().isSameNode(other.node(), connection.node())) {
-                connection.closeGracefully(); // A second address of one node does not protect against its failure.
+                connection.leave(); // A second address of one node does not protect against its failure.
                 return;
             }
         }

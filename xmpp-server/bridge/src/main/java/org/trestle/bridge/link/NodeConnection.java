@@ -134,6 +134,12 @@ abstract class NodeConnection implements NodeSocket.Listener {
         close(CLOSED_HERE);
     }
 
+    /** Closes a connection that the link no longer needs. Ending the stream could end the peer's session. */
+    final void leave() {
+        beforeEnd();
+        close(CLOSED_HERE);
+    }
+
     /** Closes the connection without ending the stream, so that the node keeps the stanzas for this peer. */
     final void close(String reason) {
         if (!closed) {

@@ -154,7 +154,8 @@ final class ComponentLinkTest {
         nodes.pass(5000, a, c);
         c.send("<iq type='result' id='sequence-" + link.output.added() + "'/>");
         nodes.pass(4000, a, accept("b"), c);
-        assertTrue(c.take().endsWith("</stream:stream>"));
+        assertTrue(c.closed && !c.aborted);
+        assertFalse(c.take().contains("</stream:stream>"));
     }
 
     @Test
