@@ -48,6 +48,8 @@ final class CoreLimits {
                     AttemptLimits.FAILED_LOGINS_PER_NETWORK,
                     AttemptLimits.FAILED_LOGINS_PER_PAIR,
                     AttemptLimits.FAILED_LOGINS_PER_ACCOUNT,
+                    AttemptLimits.REPEATED_FAILED_LOGINS,
+                    AttemptLimits.FAILED_PASSWORD_CHECKS,
                     AnonymousLoginLimiter.ANONYMOUS_LOGINS_PER_NETWORK,
                     AnonymousLoginLimiter.ANONYMOUS_LOGINS,
                     BridgeRates.BRIDGE_STANZAS,

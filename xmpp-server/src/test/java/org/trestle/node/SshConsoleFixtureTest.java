@@ -110,7 +110,8 @@ final class SshConsoleFixtureTest {
                 List.of("127.0.0.1 ops wrong-password", "127.0.0.1 admin@example.com no-account"),
                 console.adminAccounts.journal);
         for (int i = 0; i < 10; i++) {
-            assertThrows(IOException.class, () -> console.logIn("ops", "wrong"));
+            String guess = "wrong" + i;
+            assertThrows(IOException.class, () -> console.logIn("ops", guess));
         }
         IOException enough = assertThrows(IOException.class, () -> console.logIn("ops", "secret"));
         assertTrue(enough.getMessage().contains("too many logins have failed"), enough.getMessage());

@@ -57,6 +57,7 @@ public final class TableCatalog {
             Map.entry("of-account.other-form", CONFIGURATION),
             Map.entry("of-account.standing", CONFIGURATION),
             Map.entry("of-account.fast-tokens", LIVE_STATE),
+            Map.entry("of-account.replaced-passwords", LIVE_STATE),
             Map.entry("of-account.guest-bridge", LIVE_STATE),
             // Revocations are DURABLE_STATE, like the push registrations and upload slots that they apply to.
             Map.entry("of-account.revocations", DURABLE_STATE),

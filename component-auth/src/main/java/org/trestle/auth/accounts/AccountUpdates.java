@@ -29,14 +29,20 @@ final class AccountUpdates {
 
     private final Tables tables;
     private final KeyDerivation derivation;
+    private final ReplacedPasswordStore replacedPasswords;
     private final CredentialRevocations revocations;
     private final AccountData accountData;
     private final ExternalAccountStore external;
     private final IdentityLinkStore identityLinks;
 
-    AccountUpdates(Tables tables, KeyDerivation derivation, CredentialRevocations revocations) {
+    AccountUpdates(
+            Tables tables,
+            KeyDerivation derivation,
+            ReplacedPasswordStore replacedPasswords,
+            CredentialRevocations revocations) {
         this.tables = tables;
         this.derivation = derivation;
+        this.replacedPasswords = replacedPasswords;
         this.revocations = revocations;
         this.accountData = new AccountData(tables);
         this.external = new ExternalAccountStore(tables);
@@ -59,11 +65,18 @@ final class AccountUpdates {
                                 + " /devices issues; \"xmpp oidc unlink " + row.key() + "\" makes it a local account");
             }
             boolean admin = AccountRow.decode(row).admin();
-            return ReplicatedAccountStore.keys(derivation, password).thenCompose(keys -> {
+            List<ScramKeys> earlier = replacedPasswords.withCurrent(row.key(), keys(row));
+            return ReplicatedAccountStore.keys(derivation, password, earlier).thenCompose(keys -> {
                 Change.Builder change = revocation.apply(row.key());
                 return change == null
                         ? failed("this device has been logged out; log in again")
-                        : replace(row, new AccountRow(admin, keys), external.unlink(change, row.key()));
+
+                        // The old keys are submitted first, because the devices retry as soon as their sessions end.
+                        : replacedPasswords
+                                .write(row.key(), keys, earlier)
+                                .thenAcceptBoth(
+                                        replace(row, new AccountRow(admin, keys), external.unlink(change, row.key())),
+                                        (recorded, replaced) -> {});
             });
         });
     }

@@ -50,6 +50,16 @@ public record PasswordStore(Credentials users, Credentials operators, ExternalPa
     }
 
     @Override
+    public List<ScramKeys> replacedPasswords(String account, ScramKeys own) {
+        return of(account).replacedPasswords(account, own);
+    }
+
+    @Override
+    public boolean hasGeneratedPasswords(String account) {
+        return of(account).hasGeneratedPasswords(account);
+    }
+
+    @Override
     public boolean isExternal(String account) {
         return of(account).isExternal(account);
     }

@@ -13,6 +13,7 @@ import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.GuestUsernames;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.DevicePassword;
@@ -50,6 +51,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final ExternalAccountStore external;
     private final IdentityLinkStore identityLinks;
     private final DevicePasswordStore devicePasswords;
+    private final ReplacedPasswordStore replacedPasswords;
     private final AccountUpdates updates;
     private final IntSupplier featureLevel;
 
@@ -95,7 +97,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         this.identityLinks = new IdentityLinkStore(tables);
         this.devicePasswords = new DevicePasswordStore(tables, derivation, clock);
         this.revocations = new CredentialRevocations(tables);
-        this.updates = new AccountUpdates(tables, derivation, revocations);
+        this.replacedPasswords = new ReplacedPasswordStore(tables, featureLevel);
+        this.updates = new AccountUpdates(tables, derivation, replacedPasswords, revocations);
         this.missingKeys = new AccountsWithoutScramKeyCounter(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
     }
@@ -345,6 +348,17 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     @Override
+    public List<ScramKeys> replacedPasswords(String jid, ScramKeys own) {
+        return replacedPasswords.of(jid, own);
+    }
+
+    @Override
+    public boolean hasGeneratedPasswords(String jid) {
+        return !isExternal(jid)
+                && (identityLinks.isLinked(jid) || (GuestUsernames.isGenerated(jid) && isTemporary(jid)));
+    }
+
+    @Override
     public DevicePasswordStore devicePasswordStore() {
         return devicePasswords;
     }
@@ -422,22 +436,26 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     private CompletionStage<ScramKeys> derived(String prepared) {
-        return derived(derivation, prepared);
+        return explainBusy(derivation.keys(prepared));
     }
 
     /** Normalizes a password and derives its SCRAM keys. The stage fails if the password is invalid. */
     static CompletionStage<ScramKeys> keys(KeyDerivation derivation, String password) {
+        return keys(derivation, password, List.of());
+    }
+
+    /** Like {@link #keys(KeyDerivation, String)}, for a password that {@linkplain KeyDerivation#keysAfter follows} earlier ones. */
+    static CompletionStage<ScramKeys> keys(KeyDerivation derivation, String password, List<ScramKeys> earlier) {
         try {
-            return derived(derivation, CredentialNormalizer.password(password));
+            return explainBusy(derivation.keysAfter(earlier, CredentialNormalizer.password(password)));
         } catch (IllegalArgumentException notValid) {
             return failed(String.valueOf(notValid.getMessage()));
         }
     }
 
-    private static CompletionStage<ScramKeys> derived(KeyDerivation derivation, String prepared) {
-        return derivation
-                .keys(prepared)
-                .exceptionallyCompose(failure -> FailureCauses.cause(failure) instanceof RejectedExecutionException
+    private static CompletionStage<ScramKeys> explainBusy(CompletionStage<ScramKeys> derived) {
+        return derived.exceptionallyCompose(
+                failure -> FailureCauses.cause(failure) instanceof RejectedExecutionException
                         ? failed(ErrorCategory.BUSY, "this node is busy with other passwords; try again in a moment")
                         : CompletableFuture.failedFuture(failure));
     }

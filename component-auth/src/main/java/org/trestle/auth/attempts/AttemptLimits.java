@@ -23,21 +23,33 @@ public record AttemptLimits(
     public static final LimitedRate FAILED_LOGINS_PER_NETWORK = new LimitedRate(
                     "failed-logins-per-network",
                     RateLimit.oneEvery(Duration.ofSeconds(10), 50),
-                    "Failed logins per network. All networks behind one edge together may have 100 times as many.",
+                    "Password guesses per network. Accounts that keep failing are refused first. All networks behind one edge together may have 100 times as many.",
                     "The login is refused with a temporary error.")
             .setBy("trestle.limits.failed-logins.per-address");
     public static final LimitedRate FAILED_LOGINS_PER_PAIR = new LimitedRate(
                     "failed-logins-per-pair",
                     RateLimit.oneEvery(Duration.ofMinutes(1), 10),
-                    "Failed logins for one account from one network",
+                    "Password guesses for one account from one network",
                     "The login is refused with a temporary error.")
             .setBy("trestle.limits.failed-logins.per-account-and-address");
     public static final LimitedRate FAILED_LOGINS_PER_ACCOUNT = new LimitedRate(
                     "failed-logins-per-account",
                     RateLimit.oneEvery(Duration.ofMinutes(1), 100),
-                    "Failed logins per account",
+                    "Password guesses per account",
                     "Each network may fail only once for this account.")
             .setBy("trestle.limits.failed-logins.per-account");
+
+    public static final LimitedRate REPEATED_FAILED_LOGINS = new LimitedRate(
+                    "repeated-failed-logins",
+                    RateLimit.oneEvery(Duration.ofMinutes(1), 10),
+                    "Logins for one account from one network that repeat a wrong password. Invalid tokens have the same allowance again.",
+                    "Only these logins get a temporary error.")
+            .withoutAlarm();
+    public static final LimitedRate FAILED_PASSWORD_CHECKS = new LimitedRate(
+            "failed-password-checks",
+            RateLimit.oneEvery(Duration.ofMillis(50), 2000),
+            "Failed checks of plaintext passwords per network that do not count as guesses. These are repeated, replaced and generated passwords.",
+            "Such a password is treated like any other.");
 
     public static final AttemptLimits DEFAULT = new AttemptLimits(
             LoginFailureRateLimit.of(FAILED_LOGINS_PER_NETWORK),

@@ -8,6 +8,9 @@ import java.util.Locale;
  */
 public enum LoginRefusal {
     WRONG_PASSWORD("not-authorized", "the user name or the password is wrong", "the password is wrong"),
+    /** The client has an earlier password of the account. Only the description differs from {@link #WRONG_PASSWORD}. */
+    REPLACED_PASSWORD(
+            "not-authorized", WRONG_PASSWORD.peerText, "the password is wrong: the device still has an earlier one"),
     NO_ACCOUNT("not-authorized", WRONG_PASSWORD.peerText, "there is no such account"),
     /** The account is disabled. This is revealed only to a peer that has proved its identity. */
     DISABLED("account-disabled", "this account is disabled", "the account is disabled"),
@@ -76,7 +79,10 @@ public enum LoginRefusal {
 
     /** Returns the name used in logs and listings, such as {@code wrong-password}. */
     public String label() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return (this == REPLACED_PASSWORD ? WRONG_PASSWORD : this)
+                .name()
+                .toLowerCase(Locale.ROOT)
+                .replace('_', '-');
     }
 
     /** Returns the name of the SASL failure condition (RFC 6120 section 6.5). */
@@ -105,8 +111,8 @@ public enum LoginRefusal {
         return !description.isEmpty();
     }
 
-    /** Returns whether this may be a password guess, which counts against the address and the account. */
-    public boolean isGuess() {
-        return this == WRONG_PASSWORD || this == NO_ACCOUNT || this == FAST_TOKEN;
+    /** Returns whether a password was checked and did not match. */
+    public boolean isWrongPassword() {
+        return this == WRONG_PASSWORD || this == REPLACED_PASSWORD || this == NO_ACCOUNT;
     }
 }

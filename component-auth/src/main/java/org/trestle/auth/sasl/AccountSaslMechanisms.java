@@ -140,17 +140,16 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
             return new AnonymousExchange(
                     anonymous.logins(), offer.channel().peer(), offer.channel().edge());
         }
-        LoginRateLimiter.Attempt attempt =
-                attempts.begin(offer.channel().peer(), offer.channel().edge());
+
         if (mechanism.equals(PLAIN)) {
-            return new PlainExchange(offer.domain(), passwords, attempt);
+            return new PlainExchange(offer.domain(), passwords, attempts, offer.channel());
         }
         for (ScramHash hash : ScramHash.values()) {
             boolean plus = mechanism.equals(hash.plusMechanism());
             if (plus || mechanism.equals(hash.mechanism())) {
                 ScramServer.Parameters terms = new ScramServer.Parameters(
                         hash, plus, offer.channel().bindings(), offer.mechanisms(), offer.domain(), nonce());
-                return new ScramExchange(new ScramServer(terms, credentials, decoys), attempt);
+                return new ScramExchange(new ScramServer(terms, credentials, decoys), attempts, offer.channel());
             }
         }
         return null;

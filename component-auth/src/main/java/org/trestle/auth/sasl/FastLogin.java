@@ -97,11 +97,7 @@ public final class FastLogin {
             return new SaslStep.Failure(LoginRefusal.MALFORMED, String.valueOf(invalid.getMessage()));
         }
         String jid = username + "@" + offer.domain();
-        LoginRateLimiter.Attempt attempt =
-                attempts.begin(offer.channel().peer(), offer.channel().edge());
-        if (!attempt.tryAcquire(jid)) {
-            return SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid);
-        }
+        // A token cannot be guessed, so the limits on guessing do not apply, and a valid one does not reset them.
         byte[] proof = Arrays.copyOfRange(message, separator + 1, message.length);
         ChannelBindings bindings = offer.channel().bindings();
         FastTokenSlots client = store.read(jid, device(jid));
@@ -109,10 +105,6 @@ public final class FastLogin {
             if (token.mechanism() == mechanism
                     && MessageDigest.isEqual(mechanism.proof(token.secret(), "Initiator", bindings), proof)
                     && store.hasCurrentPassword(jid, token)) {
-                // Tell the rate limiter that the attempt was cancelled, not that it succeeded. A success would reset
-                // the count of failed logins and allow more password guesses, although a token does not prove knowledge
-                // of the password.
-                attempt.cancelled();
                 if (store.isExpired(token)) {
                     return SaslStep.Failure.of(LoginRefusal.FAST_TOKEN_EXPIRED, jid);
                 }
@@ -122,8 +114,9 @@ public final class FastLogin {
                 return new SaslStep.Success(response, username, token.until(), false, token.passwordVersion(), true);
             }
         }
-        attempt.failed();
-        return SaslStep.Failure.of(LoginRefusal.FAST_TOKEN, jid);
+        boolean admitted = attempts.admitsInvalidToken(
+                offer.channel().peer(), offer.channel().edge(), jid);
+        return SaslStep.Failure.of(admitted ? LoginRefusal.FAST_TOKEN : LoginRefusal.TOO_MANY_FAILURES, jid);
     }
 
     /** Returns the name of the client installation. */

@@ -6,8 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
+import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.auth.scram.PlaintextPasswordVerifier;
+import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.prep.CredentialNormalizer;
 
 /** PLAIN (RFC 4616). The password goes through the same derivation whether the account exists or not. */
@@ -16,14 +18,20 @@ final class PlainExchange implements SaslExchange {
 
     private final String domain;
     private final PlaintextPasswordVerifier check;
-    private final LoginRateLimiter.Attempt attempt;
+    private final LoginRateLimiter attempts;
+    private final SaslConnectionProperties channel;
     private boolean challengeSent;
     private boolean over;
 
-    PlainExchange(String domain, PlaintextPasswordVerifier check, LoginRateLimiter.Attempt attempt) {
+    PlainExchange(
+            String domain,
+            PlaintextPasswordVerifier check,
+            LoginRateLimiter attempts,
+            SaslConnectionProperties channel) {
         this.domain = domain;
         this.check = check;
-        this.attempt = attempt;
+        this.attempts = attempts;
+        this.channel = channel;
     }
 
     @Override
@@ -53,23 +61,39 @@ final class PlainExchange implements SaslExchange {
         if (!message.authzid().isEmpty() && !CredentialNormalizer.isBareJid(message.authzid(), jid)) {
             return failed(LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
-        if (!attempt.tryAcquire(jid)) {
-            return CompletableFuture.completedFuture(SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid));
+        LoginRateLimiter.Attempt attempt = attempts.begin(channel.peer(), channel.edge(), jid, password);
+        CompletionStage<PasswordVerdict> checked = attempt.tryAcquire()
+                ? check.check(jid, password)
+                        .whenComplete((verdict, failure) ->
+                                attempt.finish(failure == null ? verdict.refusal() : LoginRefusal.UNAVAILABLE))
+                : checkAtLimit(attempt, jid, password);
+        return checked.thenApply(verdict -> outcome(username, verdict)).exceptionally(failure -> busy(jid, failure));
+    }
+
+    /** Accepts only a generated password, which cannot be guessed. */
+    private CompletionStage<PasswordVerdict> checkAtLimit(
+            LoginRateLimiter.Attempt attempt, String jid, String password) {
+        KeyedRateLimiter.Reservation cost =
+                password.length() < Credentials.MIN_GENERATED_PASSWORD_CHARS ? null : attempt.reserveCheck();
+        if (cost == null) {
+            return CompletableFuture.completedFuture(refuse(attempt));
         }
-        return check.check(jid, password)
-                .thenApply(verdict -> outcome(username, verdict))
-                .exceptionally(failure -> busy(jid, failure));
+        return check.checkGenerated(jid, password).thenApply(verdict -> {
+            if (verdict.refusal() != null) {
+                return refuse(attempt);
+            }
+            cost.refund();
+            return verdict;
+        });
+    }
+
+    private static PasswordVerdict refuse(LoginRateLimiter.Attempt attempt) {
+        attempt.refuse();
+        return PasswordVerdict.refused(LoginRefusal.TOO_MANY_FAILURES);
     }
 
     private SaslStep outcome(String username, PasswordVerdict verdict) {
         LoginRefusal refusal = verdict.refusal();
-        if (refusal == LoginRefusal.DIRECTORY_UNAVAILABLE) {
-            attempt.cancelled();
-        } else if (refusal != null && refusal.isGuess()) {
-            attempt.failed();
-        } else {
-            attempt.succeeded();
-        }
         return refusal == null
                 ? new SaslStep.Success(
                         new byte[0], username, verdict.until(), false, verdict.passwordVersion(), verdict.allowsToken())
@@ -80,8 +104,7 @@ final class PlainExchange implements SaslExchange {
         return domain.isEmpty() ? username : username + "@" + domain;
     }
 
-    private SaslStep busy(String jid, Throwable failure) {
-        attempt.cancelled();
+    private static SaslStep busy(String jid, Throwable failure) {
         LOG.debug("cannot check a password now", failure);
         return new SaslStep.Failure(LoginRefusal.UNAVAILABLE, "the server is busy; try again in a moment", jid);
     }

@@ -18,13 +18,15 @@ final class ScramExchange implements SaslExchange {
     }
 
     private final ScramServer server;
-    private final LoginRateLimiter.Attempt attempt;
+    private final LoginRateLimiter attempts;
+    private final SaslConnectionProperties channel;
     private Awaited awaited = Awaited.INITIAL;
     private String jid = "";
 
-    ScramExchange(ScramServer server, LoginRateLimiter.Attempt attempt) {
+    ScramExchange(ScramServer server, LoginRateLimiter attempts, SaslConnectionProperties channel) {
         this.server = server;
-        this.attempt = attempt;
+        this.attempts = attempts;
+        this.channel = channel;
     }
 
     @Override
@@ -46,22 +48,20 @@ final class ScramExchange implements SaslExchange {
 
     /**
      * Handles the client-final-message. The rate limit applies here, because only this step tells a peer whether its
-     * password is correct.
+     * password is correct. A generated password cannot be guessed, so it passes at the limit too.
      */
     private SaslStep last(byte[] response) {
-        if (!attempt.tryAcquire(jid)) {
+        LoginRateLimiter.Attempt attempt = attempts.begin(channel.peer(), channel.edge(), jid, null);
+        if (!attempt.tryAcquire()) {
+            if (server.lastIfGenerated(response) instanceof ScramReply.Proven proven) {
+                return answer(proven);
+            }
+            attempt.refuse();
             awaited = Awaited.NOTHING;
             return SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid);
         }
         ScramReply reply = server.last(response);
-        if (reply instanceof ScramReply.Proven) {
-            attempt.succeeded();
-        } else if (reply instanceof ScramReply.Refused refused
-                && refused.cause().isGuess()) {
-            attempt.failed();
-        } else {
-            attempt.cancelled();
-        }
+        attempt.finish(reply instanceof ScramReply.Refused refused ? refused.cause() : null);
         return answer(reply);
     }
 

@@ -11,6 +11,8 @@ import org.trestle.auth.attempts.LoginRefusal;
 /** Looks up the SCRAM keys of accounts. */
 @FunctionalInterface
 public interface Credentials {
+    /** No {@linkplain #hasGeneratedPasswords generated password} is shorter. */
+    int MIN_GENERATED_PASSWORD_CHARS = 20;
 
     /**
      * Returns an account's keys, or null if it does not exist or may not log in. Reads from memory and does not block.
@@ -78,6 +80,16 @@ public interface Credentials {
     /** Returns the account's further passwords, which share the salts of {@code own}, the account's own keys. */
     default List<DevicePassword> devicePasswords(String jid, ScramKeys own) {
         return List.of();
+    }
+
+    /** Returns the keys of the account's earlier passwords that share the salts of {@code own}. They permit no login. */
+    default List<ScramKeys> replacedPasswords(String jid, ScramKeys own) {
+        return List.of();
+    }
+
+    /** Returns whether the server has chosen all passwords of the account at random, so that they cannot be guessed. */
+    default boolean hasGeneratedPasswords(String jid) {
+        return false;
     }
 
     /** Returns whether an external account source, such as a directory, manages the account's password. */

@@ -13,8 +13,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.prep.SaslPrep;
 
@@ -56,6 +58,27 @@ public class KeyDerivation implements AutoCloseable {
         return submit(() -> derive(password));
     }
 
+    /**
+     * Derives the keys of a password that replaces {@code earlier} ones, with the salts that those share. The salts are new if
+     * they were imported with other parameters, or if the password is one of the earlier ones, whose
+     * {@linkplain ScramKey#version version} must not become valid again.
+     */
+    public CompletionStage<ScramKeys> keysAfter(List<ScramKeys> earlier, String password) {
+        if (earlier.isEmpty()
+                || !earlier.get(0).all().stream()
+                        .allMatch(key -> key.iterations() == ITERATIONS && key.salt().length >= SALT_OCTETS)) {
+            return keys(password);
+        }
+        return submit(() -> indexOfNow(earlier, password) >= 0
+                ? derive(password)
+                : withAlternateNow(rederive(earlier.get(0), password), password));
+    }
+
+    /** Returns the index of the first keys that {@linkplain #matches match}, or -1. All must have the same salts, so this takes as long as one check. */
+    CompletionStage<Integer> indexOf(List<ScramKeys> candidates, String password) {
+        return submit(() -> indexOfNow(candidates, password));
+    }
+
     /** Checks in constant time whether the keys were derived from any form of this password. */
     public CompletionStage<Boolean> matches(ScramKeys keys, String password) {
         return submit(() -> matchesNow(keys, password));
@@ -63,8 +86,7 @@ public class KeyDerivation implements AutoCloseable {
 
     /** Derives keys with the salts and iteration counts of {@code model} from a password that SASLprep does not change. */
     public CompletionStage<ScramKeys> keysWithSaltsOf(ScramKeys model, String password) {
-        return submit(() -> ScramKeys.from(
-                model.all().stream().map(key -> rederive(key, password)).toList()));
+        return submit(() -> rederive(model, password));
     }
 
     /**
@@ -137,8 +159,12 @@ public class KeyDerivation implements AutoCloseable {
         // A password has two forms: as typed, and normalized by SASLprep. The primary keys may match either form, so
         // derive the alternate keys from the form that the primary keys do not match.
         String other = matchesNow(keys.sha1(), password) ? SaslPrep.of(password) : password;
-        return keys.withAlternate(ScramKeys.from(
-                keys.all().stream().map(key -> rederive(key, other)).toList()));
+        return keys.withAlternate(rederive(keys, other));
+    }
+
+    private static ScramKeys rederive(ScramKeys model, String password) {
+        return ScramKeys.from(
+                model.all().stream().map(key -> rederive(key, password)).toList());
     }
 
     private static ScramKey rederive(ScramKey key, String password) {
@@ -150,24 +176,34 @@ public class KeyDerivation implements AutoCloseable {
      * on the result.
      */
     public static boolean matchesNow(ScramKeys keys, String password) {
-        String prepared = SaslPrep.of(password);
-        boolean fits = matchesEither(keys, password);
-        boolean fitsPrepared = !prepared.equals(password) && matchesEither(keys, prepared);
-        return fits || fitsPrepared;
+        return indexOfNow(List.of(keys), password) == 0;
     }
 
-    private static boolean matchesEither(ScramKeys keys, String password) {
-        if (keys.all().isEmpty()) {
-            return false;
+    private static int indexOfNow(List<ScramKeys> candidates, String password) {
+        ScramKeys first = candidates.get(0);
+        if (first.all().isEmpty()) {
+            return -1;
         }
-        ScramKey sha256 = keys.of(ScramHash.SHA_256);
-        ScramKey key = sha256 == null ? keys.all().get(0) : sha256;
-        byte[] storedKey = rederive(key, password).storedKey();
-        ScramKey other = keys.alternate() == null ? null : keys.alternate().of(key.hash());
-        byte[] otherKey = (other == null ? key : other).storedKey();
-        boolean fits = MessageDigest.isEqual(storedKey, key.storedKey());
-        boolean fitsOther = MessageDigest.isEqual(storedKey, otherKey);
-        return fits || fitsOther;
+        ScramKey sha256 = first.of(ScramHash.SHA_256);
+        ScramKey model = sha256 == null ? first.all().get(0) : sha256;
+        List<ScramKey> forms = Stream.of(password, SaslPrep.of(password))
+                .distinct()
+                .map(form -> rederive(model, form))
+                .toList();
+        int found = -1;
+        for (int i = candidates.size() - 1; i >= 0; i--) {
+            for (ScramKey form : forms) {
+                boolean fits = contains(candidates.get(i), form);
+                boolean fitsOther = contains(candidates.get(i).alternate(), form);
+                found = fits || fitsOther ? i : found;
+            }
+        }
+        return found;
+    }
+
+    private static boolean contains(@Nullable ScramKeys keys, ScramKey derived) {
+        ScramKey stored = keys == null ? null : keys.of(derived.hash());
+        return stored != null && MessageDigest.isEqual(stored.storedKey(), derived.storedKey());
     }
 
     /** Returns whether the key was derived from exactly this password string. */

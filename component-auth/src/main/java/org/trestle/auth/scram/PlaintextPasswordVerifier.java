@@ -1,5 +1,6 @@
 package org.trestle.auth.scram;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,22 +52,34 @@ public final class PlaintextPasswordVerifier {
                         : PasswordVerdict.refused(closed.reason().refusal());
             });
         }
-        if (closed != null) {
-            LoginRefusal bar = closed.reason().refusal();
-            return derivation
-                    .matches(closed.keys(), password)
-                    .thenApply(fits -> PasswordVerdict.refused(fits ? bar : LoginRefusal.WRONG_PASSWORD));
-        }
         // The decoy is always computed, so that timing does not reveal whether the account exists.
         ScramKeys decoy = decoys.keys(jid);
-        return derivation.matches(keys == null ? decoy : keys, password).thenApply(fits -> {
-            if (!fits || keys == null) {
-                return PasswordVerdict.refused(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);
+        if (own == null) {
+            return refuse(decoy, password);
+        }
+        List<ScramKeys> candidates = new ArrayList<>(List.of(own));
+        candidates.addAll(credentials.replacedPasswords(jid, own));
+        return derivation.indexOf(candidates, password).thenApply(index -> {
+            if (index != 0) {
+                return PasswordVerdict.refused(
+                        index < 0 ? LoginRefusal.WRONG_PASSWORD : LoginRefusal.REPLACED_PASSWORD);
             }
-            if (KeyDerivation.lacksKeys(keys, password)) {
+            if (closed != null) {
+                return PasswordVerdict.refused(closed.reason().refusal());
+            }
+            if (KeyDerivation.lacksKeys(own, password)) {
                 credentials.addMissingKeys(jid, password);
             }
-            return PasswordVerdict.accepted(keys.all().get(0).version());
+            return PasswordVerdict.accepted(own.all().get(0).version());
         });
+    }
+
+    /** Like {@link #check}, but treats an account as nonexistent unless it has {@linkplain Credentials#hasGeneratedPasswords generated passwords}. */
+    public CompletionStage<PasswordVerdict> checkGenerated(String jid, String password) {
+        return credentials.hasGeneratedPasswords(jid) ? check(jid, password) : refuse(decoys.keys(jid), password);
+    }
+
+    private CompletionStage<PasswordVerdict> refuse(ScramKeys decoy, String password) {
+        return derivation.matches(decoy, password).thenApply(never -> PasswordVerdict.refused(LoginRefusal.NO_ACCOUNT));
     }
 }

@@ -87,6 +87,14 @@ public final class ScramServer {
         return answer(parsed, jid);
     }
 
+    /**
+     * Like {@link #last}, but returns null unless the account has {@linkplain Credentials#hasGeneratedPasswords generated
+     * passwords}. Another account's proof is not checked, so that not even the timing reveals whether it is correct.
+     */
+    public @Nullable ScramReply lastIfGenerated(byte[] message) {
+        return credentials.hasGeneratedPasswords(username + "@" + parameters.domain()) ? last(message) : null;
+    }
+
     /** Handles the client-final-message. */
     public ScramReply last(byte[] message) {
         ScramClientFinalMessage parsed = ScramClientFinalMessage.parse(message);
@@ -112,7 +120,12 @@ public final class ScramServer {
         ScramKey deviceKey = findDeviceKey(authMessage, parsed.proof());
         ScramKey proven = fits ? expected : fitsOther ? other : deviceKey;
         if (!known || proven == null) {
-            return new Refused(known ? LoginRefusal.WRONG_PASSWORD : LoginRefusal.NO_ACCOUNT);
+            return new Refused(
+                    !known
+                            ? LoginRefusal.NO_ACCOUNT
+                            : provesReplaced(authMessage, parsed.proof())
+                                    ? LoginRefusal.REPLACED_PASSWORD
+                                    : LoginRefusal.WRONG_PASSWORD);
         }
         if (blockReason != null) {
             return new Refused(blockReason.refusal());
@@ -147,6 +160,13 @@ public final class ScramServer {
             }
         }
         return null;
+    }
+
+    private boolean provesReplaced(byte[] authMessage, byte[] proof) {
+        return accountKeys != null
+                && credentials.replacedPasswords(username + "@" + parameters.domain(), accountKeys).stream()
+                        .map(keys -> keys.of(parameters.hash()))
+                        .anyMatch(replaced -> replaced != null && proves(replaced, authMessage, proof));
     }
 
     private ScramReply answer(ScramClientFirstMessage parsed, String jid) {

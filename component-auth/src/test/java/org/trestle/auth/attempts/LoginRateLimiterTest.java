@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class LoginRateLimiterTest {
@@ -26,23 +29,23 @@ final class LoginRateLimiterTest {
         for (int i = 0; i < 3; i++) {
             assertTrue(wrong("192.0.2.66", ALICE));
         }
-        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
+        assertFalse(admits(attempt("192.0.2.66", ALICE)));
         assertEquals(1, attempts.refusedAccounts());
         pass(Duration.ofSeconds(59));
-        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
+        assertFalse(admits(attempt("192.0.2.66", ALICE)));
         pass(Duration.ofSeconds(2));
         assertTrue(wrong("192.0.2.66", ALICE));
-        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
-        assertTrue(attempt("192.0.2.66").tryAcquire("bob@trestle.test"), "another account");
-        assertTrue(attempt("192.0.2.7").tryAcquire(ALICE), "another address");
+        assertFalse(admits(attempt("192.0.2.66", ALICE)));
+        assertTrue(admits(attempt("192.0.2.66", "bob@trestle.test")), "another account");
+        assertTrue(admits(attempt("192.0.2.7", ALICE)), "another address");
     }
 
     @Test
     void parallelAttemptsCannotExceedTheLimit() {
         for (int i = 0; i < 3; i++) {
-            assertTrue(attempt("192.0.2.66").tryAcquire(ALICE));
+            assertTrue(admits(attempt("192.0.2.66", ALICE)));
         }
-        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
+        assertFalse(admits(attempt("192.0.2.66", ALICE)));
     }
 
     @Test
@@ -56,15 +59,15 @@ final class LoginRateLimiterTest {
         for (int i = 0; i < 3; i++) {
             assertTrue(wrong("192.0.2.7", ALICE));
         }
-        assertFalse(attempt("192.0.2.7").tryAcquire(ALICE));
+        assertFalse(admits(attempt("192.0.2.7", ALICE)));
     }
 
     @Test
     void cancelledAttemptsAreNotCounted() {
         for (int i = 0; i < 1000; i++) {
-            LoginRateLimiter.Attempt attempt = attempt("192.0.2.7");
-            assertTrue(attempt.tryAcquire(ALICE));
-            attempt.cancelled();
+            LoginRateLimiter.Attempt attempt = attempt("192.0.2.7", ALICE);
+            assertTrue(admits(attempt));
+            attempt.finish(LoginRefusal.UNAVAILABLE);
         }
     }
 
@@ -73,14 +76,14 @@ final class LoginRateLimiterTest {
         for (int i = 0; i < 20; i++) {
             assertTrue(wrong("192.0.2.66", "user" + i + "@trestle.test"));
         }
-        assertFalse(attempt("192.0.2.66").tryAcquire("user20@trestle.test"));
+        assertFalse(admits(attempt("192.0.2.66", "user20@trestle.test")));
         assertEquals(1, attempts.refusedAddresses());
         assertTrue(right("192.0.2.7", "user20@trestle.test"));
         pass(Duration.ofSeconds(11));
         assertTrue(wrong("192.0.2.66", "user20@trestle.test"));
-        assertFalse(attempt("192.0.2.66").tryAcquire("user21@trestle.test"));
+        assertFalse(admits(attempt("192.0.2.66", "user21@trestle.test")));
         pass(Duration.ofDays(1));
-        assertTrue(attempt("192.0.2.66").tryAcquire("user21@trestle.test"));
+        assertTrue(admits(attempt("192.0.2.66", "user21@trestle.test")));
     }
 
     @Test
@@ -88,8 +91,8 @@ final class LoginRateLimiterTest {
         for (int i = 0; i < 3; i++) {
             assertTrue(wrong("2001:db8:0:1::" + i, ALICE));
         }
-        assertFalse(attempt("2001:db8:0:1:ffff::1").tryAcquire(ALICE));
-        assertTrue(attempt("2001:db8:0:2::1").tryAcquire(ALICE));
+        assertFalse(admits(attempt("2001:db8:0:1:ffff::1", ALICE)));
+        assertTrue(admits(attempt("2001:db8:0:2::1", ALICE)));
     }
 
     @Test
@@ -99,7 +102,7 @@ final class LoginRateLimiterTest {
         }
         for (int i = 100; i < 200; i++) {
             assertTrue(wrong("192.0.2." + i, ALICE));
-            assertFalse(attempt("192.0.2." + i).tryAcquire(ALICE));
+            assertFalse(admits(attempt("192.0.2." + i, ALICE)));
         }
         assertTrue(right("198.51.100.7", ALICE));
         assertTrue(right("198.51.100.7", ALICE));
@@ -116,7 +119,37 @@ final class LoginRateLimiterTest {
         assertTrue(attempts.evicted() >= 3 * 4000, "forgotten " + attempts.evicted());
         assertTrue(wrong("10.0.19.135", "user4999@trestle.test"));
         assertTrue(wrong("10.0.19.135", "user4999@trestle.test"));
-        assertFalse(attempt("10.0.19.135").tryAcquire("user4999@trestle.test"), "the newest are not forgotten");
+        assertFalse(admits(attempt("10.0.19.135", "user4999@trestle.test")), "the newest are not forgotten");
+    }
+
+    @Test
+    void noMixOfRepetitionsAndOwnLoginsGivesAnAddressMoreGuesses() {
+        for (int seed = 0; seed < 20; seed++) {
+            Random random = new Random(seed);
+            LoginRateLimiter limiter = new LoginRateLimiter(AttemptLimits.DEFAULT, () -> now);
+            Set<String> checked = new HashSet<>();
+            for (int second = 0; second < 1000; second++) {
+                String jid = "user" + random.nextInt(1 + seed * seed);
+                String password = "guess" + random.nextInt(1 + second / 20);
+                LoginRateLimiter.Attempt guess = limiter.begin(null, null, jid, random.nextBoolean() ? password : null);
+                if (guess.tryAcquire()) {
+                    guess.finish(LoginRefusal.WRONG_PASSWORD);
+                    checked.add(jid + " " + password);
+                }
+                LoginRateLimiter.Attempt own = limiter.begin(null, null, ALICE, password);
+                if (own.tryAcquire()) {
+                    own.finish(null);
+                }
+                assertTrue(checked.size() <= 50 + second / 10, "seed " + seed);
+                assertTrue(
+                        checked.stream()
+                                        .filter(each -> each.startsWith(jid + " "))
+                                        .count()
+                                <= 10 + second / 60,
+                        "seed " + seed);
+                pass(Duration.ofSeconds(1));
+            }
+        }
     }
 
     @Test
@@ -126,29 +159,37 @@ final class LoginRateLimiterTest {
     }
 
     private boolean wrong(String address, String jid) {
-        LoginRateLimiter.Attempt attempt = attempt(address);
-        boolean taken = attempt.tryAcquire(jid);
+        LoginRateLimiter.Attempt attempt = attempt(address, jid);
+        boolean taken = admits(attempt);
         if (taken) {
-            attempt.failed();
+            attempt.finish(LoginRefusal.WRONG_PASSWORD);
         }
         return taken;
     }
 
     private boolean right(String address, String jid) {
-        LoginRateLimiter.Attempt attempt = attempt(address);
-        boolean taken = attempt.tryAcquire(jid);
+        LoginRateLimiter.Attempt attempt = attempt(address, jid);
+        boolean taken = admits(attempt);
         if (taken) {
-            attempt.succeeded();
+            attempt.finish(null);
         }
         return taken;
     }
 
-    private LoginRateLimiter.Attempt attempt(String address) {
+    private LoginRateLimiter.Attempt attempt(String address, String jid) {
         try {
-            return attempts.begin(InetAddress.getByName(address));
+            return attempts.begin(InetAddress.getByName(address), null, jid, null);
         } catch (UnknownHostException impossible) {
             throw new IllegalStateException(impossible);
         }
+    }
+
+    private static boolean admits(LoginRateLimiter.Attempt attempt) {
+        boolean admitted = attempt.tryAcquire();
+        if (!admitted) {
+            attempt.refuse();
+        }
+        return admitted;
     }
 
     private void pass(Duration time) {
@@ -162,13 +203,15 @@ final class LoginRateLimiterTest {
         LoginRateLimiter limiter = new LoginRateLimiter(new AttemptLimits(two, many, many, 1000), () -> 0);
         InetAddress last = InetAddress.getByName("10.0.1.1");
         for (int i = 0; i < 200; i++) {
-            LoginRateLimiter.Attempt attempt = limiter.begin(InetAddress.getByName("10.0.0." + i / 2), "stolen");
-            assertTrue(attempt.tryAcquire("alice@example.com"));
-            attempt.failed();
+            LoginRateLimiter.Attempt attempt =
+                    limiter.begin(InetAddress.getByName("10.0.0." + i / 2), "stolen", "alice@example.com", null);
+            assertTrue(admits(attempt));
+            attempt.finish(LoginRefusal.WRONG_PASSWORD);
         }
 
-        assertFalse(limiter.begin(last, "stolen").tryAcquire("bob@example.com"));
-        assertTrue(limiter.begin(last, "other").tryAcquire("bob@example.com"));
-        assertTrue(limiter.begin(InetAddress.getByName("10.0.0.1")).tryAcquire("bob@example.com"));
+        assertFalse(limiter.begin(last, "stolen", "bob@example.com", null).tryAcquire());
+        assertTrue(limiter.begin(last, "other", "bob@example.com", null).tryAcquire());
+        assertTrue(limiter.begin(InetAddress.getByName("10.0.0.1"), null, "bob@example.com", null)
+                .tryAcquire());
     }
 }

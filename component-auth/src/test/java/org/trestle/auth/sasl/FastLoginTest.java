@@ -138,12 +138,26 @@ final class FastLoginTest extends MechanismsHarness {
     }
 
     @Test
-    void wrongTokensCountAgainstTheLoginRateLimits() throws Exception {
+    void aValidTokenPassesAtTheLimitAndDoesNotLiftIt() throws Exception {
         withTokens = mechanisms(new LoginFailureRateLimit(2, Duration.ofHours(1)));
         String token = issue("phone");
-        assertEquals("not-authorized", refusal("phone", "guess 1"));
-        assertEquals("not-authorized", refusal("phone", "guess 2"));
-        assertEquals("temporary-auth-failure", refusal("phone", token));
+        for (int i = 0; i < 2; i++) {
+            assertEquals("not-authorized", condition(attempt(withTokens, "PLAIN", "alice", "guess " + i, TLS)));
+        }
+        assertEquals("", use("phone", token, false));
+        assertEquals("temporary-auth-failure", condition(attempt(withTokens, "PLAIN", "alice", "Pa,ss=wörd 1", TLS)));
+    }
+
+    @Test
+    void invalidTokensStopOnlyInvalidTokens() throws Exception {
+        withTokens = mechanisms(new LoginFailureRateLimit(2, Duration.ofHours(1)));
+        String token = issue("phone");
+        for (int i = 0; i < 10; i++) {
+            assertEquals("not-authorized", refusal("phone", "guess " + i));
+        }
+        assertEquals("temporary-auth-failure", refusal("phone", "another"));
+        assertEquals("", use("phone", token, false));
+        success(attempt(withTokens, "PLAIN", "alice", "Pa,ss=wörd 1", TLS));
     }
 
     @Test

@@ -115,7 +115,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
         SaslConnectionProperties attacker = from("192.0.2.66");
         for (String user : List.of("alice", "nobody")) {
             for (int i = 0; i < 2; i++) {
-                assertEquals("not-authorized", condition(attempt(limited, name, user, "wrong", attacker)));
+                assertEquals("not-authorized", condition(attempt(limited, name, user, "wrong" + i, attacker)));
             }
             Failure locked = assertInstanceOf(Failure.class, attempt(limited, name, user, "Pa,ss=wörd 1", attacker));
             assertEquals("temporary-auth-failure", locked.condition());

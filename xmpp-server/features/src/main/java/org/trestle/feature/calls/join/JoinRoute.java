@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +23,7 @@ import org.trestle.admin.web.body.JsonRoute;
 import org.trestle.admin.web.body.RequestBodyParser;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.attempts.GuestUsernames;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
@@ -54,7 +54,6 @@ public final class JoinRoute implements JsonRoute {
     private static final Pattern LINK_PART = Pattern.compile("[A-Za-z0-9._-]{1,100}");
     private static final int MAX_BODY_BYTES = 4096;
     private static final int PASSWORD_BYTES = 24;
-    private static final long GUEST_ID_BOUND = 1_000_000_000_000L;
 
     private final CallLocator search;
     private final CallAdmission admission;
@@ -134,10 +133,6 @@ public final class JoinRoute implements JsonRoute {
         }
     }
 
-    private String guest() {
-        return String.format(Locale.ROOT, "guest%012d", random.nextLong(GUEST_ID_BOUND));
-    }
-
     private HttpRouteResponse logFailureReport(HttpRequest request, JoinFailureReport report) {
         if (!limits.admitsRequest(JoinFailureReport.PATH, request.peer())) {
             return rateLimited(request, report.number());
@@ -178,7 +173,7 @@ public final class JoinRoute implements JsonRoute {
         if (!limits.admitsRequest(JOIN, request.peer())) {
             return HttpRoute.now(rateLimited(request, number));
         }
-        CallLookupRequest lookup = CallLookupRequest.of(fields, guest());
+        CallLookupRequest lookup = CallLookupRequest.of(fields, GuestUsernames.generate(random));
         JoinCredentials credentials =
                 new JoinCredentials(lookup.call(), lookup.passcode(), CallLookupRequest.field(fields, "secret"));
         JoinLimits.Guess guess = limits.reserveGuess(request.peer(), credentials);
