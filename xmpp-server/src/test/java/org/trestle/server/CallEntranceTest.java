@@ -28,6 +28,8 @@ import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -317,6 +319,43 @@ final class CallEntranceTest {
         hosted.advance(Duration.ofSeconds(22));
         assertEquals("ok", owner.moderate("lock", null));
         assertEquals("not-allowed", copy.rejoin());
+    }
+
+    @Test
+    void aParticipantInvitesOnlyThroughItsOwnAccessMethod() throws Exception {
+        TestCluster.await(new SpaceAccessEditor(hosted.node, new SecureRandom())
+                .addMethod(
+                        hosted.space.id(),
+                        Map.of(
+                                MeetingSpaceField.CALL_ID,
+                                "2000",
+                                MeetingSpaceField.PASSCODE,
+                                "1111",
+                                MeetingSpaceField.SECRET,
+                                "method-secret"),
+                        "public",
+                        MeetingSpaceStore.Generate.NOTHING));
+        Person carol = hosted.person("carol");
+        Person dave = hosted.person("dave");
+        assertEquals("joined", owner.join(LINK));
+        assertEquals("joined", dave.join(PASSCODE));
+        assertEquals("joined", bob.join("call='2000' passcode='1111'"));
+        assertEquals("joined", carol.join("call='2000' secret='method-secret'"));
+
+        for (Person person : List.of(owner, dave)) {
+            assertContains(invitationOf(person), "/1000?secret=link-secret' call='1000' passcode='2468'");
+        }
+        for (Person person : List.of(bob, carol)) {
+            assertContains(invitationOf(person), "/2000?secret=method-secret' call='2000' passcode='1111'");
+        }
+    }
+
+    private static String invitationOf(Person person) throws Exception {
+        return person.ask(Iq.Type.GET, Jid.of(person.call), INVITATION)
+                .children()
+                .get(0)
+                .toString()
+                .replace('"', '\'');
     }
 
     @Test

@@ -1,7 +1,9 @@
 package org.trestle.bridge.call;
 
 import io.nayuki.qrcodegen.QrCode;
+import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
@@ -27,7 +29,7 @@ final class InvitationHandler {
         }
         // The refresh first ends the admissions that have been revoked, so an old link cannot obtain its replacement.
         calls.refresh(call).whenComplete((state, failure) -> {
-            Element invitation = failure == null ? state.child("invitation", CallProtocol.NAMESPACE) : null;
+            Element invitation = failure == null ? invitationFor(sender.seat.grant, state) : null;
             if (call.participant(sender.nickname()) != sender) {
                 call.refuse(iq, CallStanzaHandler.NOT_IN_CALL);
             } else if (invitation == null) {
@@ -43,6 +45,24 @@ final class InvitationHandler {
                         .build()));
             }
         });
+    }
+
+    /** Returns the invitation that the holder of a grant may see. If there is none, the result only names the space. */
+    private static @Nullable Element invitationFor(String grant, Element state) {
+        Element nameOnly = null;
+        for (Element each : state.children()) {
+            if (each.is("invitation", CallProtocol.NAMESPACE)) {
+                // A node of version 1.1.0 sends one invitation, without this attribute.
+                String grants = each.attribute("grants");
+                if (grants == null || List.of(grants.split(" ", -1)).contains(grant)) {
+                    return each;
+                }
+                nameOnly = Element.of("invitation", CallProtocol.NAMESPACE)
+                        .attribute("name", each.attribute("name"))
+                        .build();
+            }
+        }
+        return nameOnly;
     }
 
     /** Returns a QR code as rows of 0 (light) and 1 (dark), separated by spaces. */

@@ -210,7 +210,8 @@ final class CallBridgeRequestHandler {
     }
 
     private static Element state(LiveCall call, AdmissionGrants grants) {
-        Element.Builder claim = claim(call, grants).child(grants.invitation().build());
+        Element.Builder claim = claim(call, grants);
+        grants.invitationsByGrant().forEach(claim::child);
         for (Seat seat : Objects.requireNonNullElse(call.seating().seats(), List.<Seat>of())) {
             claim.child(seat.element(CallProtocol.NAMESPACE));
         }

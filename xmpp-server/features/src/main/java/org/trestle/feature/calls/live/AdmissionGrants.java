@@ -1,10 +1,12 @@
 package org.trestle.feature.calls.live;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Hmac;
@@ -76,11 +78,35 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
     }
 
     public List<String> all() {
-        return Stream.concat(
-                        Stream.of(owner(), ownerGroup(), member(), link(), userByCallId(), guestByCallId()),
-                        space.accessMethods().stream().flatMap(this::through))
-                .filter(Objects::nonNull)
+        return Stream.concat(own(), space.accessMethods().stream().flatMap(this::grantsOf))
                 .toList();
+    }
+
+    /** Returns the grants that do not come from an access method. */
+    private Stream<String> own() {
+        return Stream.of(owner(), ownerGroup(), member(), link(), userByCallId(), guestByCallId())
+                .filter(Objects::nonNull);
+    }
+
+    /**
+     * Returns one invitation for each access method and one for the space itself. Each names the grants whose holders may
+     * see it, so that a participant passes on only the way by which it came.
+     */
+    public List<Element> invitationsByGrant() {
+        List<Element> all = new ArrayList<>();
+        if (!space.accessMethods().isEmpty()) {
+            // A bridge of version 1.1.0 shows the first invitation to everybody, so that one has no credentials.
+            all.add(restricted(new AdmissionGrants(space, policy, false, false), Stream.empty()));
+        }
+        space.accessMethods().forEach(method -> all.add(restricted(through(method), grantsOf(method))));
+        all.add(restricted(this, own()));
+        return all;
+    }
+
+    private static Element restricted(AdmissionGrants way, Stream<String> grants) {
+        return way.invitation()
+                .attribute("grants", grants.collect(Collectors.joining(" ")))
+                .build();
     }
 
     /** Returns the {@code <invitation/>} element, which names the ways of joining that are open to guests. */
@@ -93,11 +119,15 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
                 .attribute("passcode", byCallId ? space.get(MeetingSpaceField.PASSCODE) : null);
     }
 
-    private Stream<@Nullable String> through(AccessMethod method) {
-        AdmissionGrants way = new AdmissionGrants(space.through(method), policy, admitsNonMembers, false);
+    private AdmissionGrants through(AccessMethod method) {
+        return new AdmissionGrants(space.through(method), policy, admitsNonMembers, false);
+    }
+
+    private Stream<String> grantsOf(AccessMethod method) {
+        AdmissionGrants way = through(method);
         return method.get(MeetingSpaceField.CALL_ID) == null
-                ? Stream.of(way.link())
-                : Stream.of(way.link(), way.userByCallId(), way.guestByCallId());
+                ? Stream.ofNullable(way.link())
+                : Stream.of(way.link(), way.userByCallId(), way.guestByCallId()).filter(Objects::nonNull);
     }
 
     private @Nullable String byCallId(String way) {
