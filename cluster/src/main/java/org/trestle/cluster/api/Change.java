@@ -9,8 +9,9 @@ import java.util.List;
  * @param records bulk data that each node passes to its {@link CommittedStoreWriteSink} if the writes are applied, and that is not
  *     kept in the replicated state. Requires feature level 5
  * @param recordTime when the records were submitted, in milliseconds since 1970
+ * @param preconditions what must still be true of the rows that were read; see {@link Tables#checksPreconditions}
  */
-public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
+public record Change(List<Op> ops, List<byte[]> records, long recordTime, List<Precondition> preconditions) {
 
     /** Value of {@link Op#expected()} for an unconditional write. */
     public static final long ANY = -1;
@@ -36,11 +37,16 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
     public Change {
         ops = List.copyOf(ops);
         records = List.copyOf(records);
+        preconditions = List.copyOf(preconditions);
     }
 
-    /** Creates a change without records. */
+    /** Creates a change without records and preconditions. */
     public Change(List<Op> ops) {
-        this(ops, List.of(), 0);
+        this(ops, List.of(), 0, List.of());
+    }
+
+    public Change withPreconditions(List<Precondition> others) {
+        return new Change(ops, records, recordTime, others);
     }
 
     public static Builder of() {
@@ -50,6 +56,7 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
     /** Collects the writes of one change. */
     public static final class Builder {
         private final List<Op> ops = new ArrayList<>();
+        private final List<Precondition> preconditions = new ArrayList<>();
         private List<byte[]> records = List.of();
         private long recordTime;
 
@@ -71,9 +78,15 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
             return this;
         }
 
-        /** Adds the writes and records of another change. */
+        public Builder require(Precondition condition) {
+            preconditions.add(condition);
+            return this;
+        }
+
+        /** Adds the writes, records and preconditions of another change. */
         public Builder add(Change other) {
             ops.addAll(other.ops());
+            preconditions.addAll(other.preconditions());
             other.records().forEach(record -> record(record, other.recordTime()));
             return this;
         }
@@ -89,7 +102,7 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
         }
 
         public Change build() {
-            return new Change(ops, records, recordTime);
+            return new Change(ops, records, recordTime, preconditions);
         }
     }
 }

@@ -13,7 +13,8 @@ import org.trestle.base.budget.Priority;
 /**
  * The replicated tables: domains, call bridges, users and settings. Writes go through the leader and complete after a
  * quorum has them on disk and this node has applied them. Reads are local and lock-free, and see every write that has
- * completed on this node. Thread-safe.
+ * completed on this node. During a decision, all reads other than {@link #names} and {@link #image} are added to its
+ * {@link ReadSet}. Thread-safe.
  */
 public interface Tables {
     /**
@@ -30,6 +31,12 @@ public interface Tables {
 
     /** Commits a change. Fails with {@link ClusterUnavailableException} when no quorum answers in time. */
     CompletionStage<Outcome> commit(Change change);
+
+    /**
+     * Returns whether commits check {@link Change#preconditions}. Below feature level 8, they check only the versions of the
+     * rows that they write.
+     */
+    boolean checksPreconditions();
 
     /**
      * Commits a change that takes effect only if {@code node} is still in its current epoch when the change is applied.
@@ -71,6 +78,16 @@ public interface Tables {
 
     /** Returns the number of rows of a table, in constant time. */
     int size(String table);
+
+    /** Returns whether a table has fewer than {@code limit} rows. A decision depends only on this answer, not on the size. */
+    default boolean hasFewerRows(String table, int limit) {
+        boolean fewer = ReadSet.untracked(() -> size(table)) < limit;
+        ReadSet.require(
+                fewer
+                        ? Precondition.Count.atMost(table, "", limit - 1L)
+                        : Precondition.Count.atLeast(table, "", limit));
+        return fewer;
+    }
 
     /** Returns the names of the non-empty tables. */
     Set<String> names();

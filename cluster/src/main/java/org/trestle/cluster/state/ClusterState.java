@@ -113,6 +113,8 @@ public final class ClusterState implements StateMachine {
             budget.level(level());
             records.level(level());
             return reply;
+        } else if (command instanceof Command.WriteStagedInEpoch write) {
+            return nodes.current(write.node(), write.epoch()) ? run(index, write.staged()) : deposed(index);
         } else if (command instanceof Command.Bind bind) {
             return nodes.current(bind.node(), bind.epoch()) ? sessions.bind(index, bind) : deposed(index);
         } else if (command instanceof Command.BindFree free) {

@@ -32,6 +32,9 @@ sealed interface Command {
     /** Atomically applies a change whose {@code pieces} are stored in {@link StagedTableChangeApplier#TABLE}. */
     record WriteStaged(String name, int pieces) implements Command {}
 
+    /** A {@link WriteStaged} that takes effect only if {@code node} is still in this epoch. Requires feature level 8. */
+    record WriteStagedInEpoch(NodeId node, long epoch, WriteStaged staged) implements Command {}
+
     record Bind(NodeId node, long epoch, String account, String resource, String session, byte[] attributes)
             implements Command {}
 

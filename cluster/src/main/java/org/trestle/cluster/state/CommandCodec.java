@@ -13,6 +13,7 @@ import java.util.List;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /**
@@ -39,6 +40,10 @@ final class CommandCodec {
     private static final int NODE_RECOVERED = 17;
     private static final int WRITE_RECORDS = 20;
     // CommandCompression uses the kind 21.
+    private static final int WRITE_STAGED_IN_EPOCH = 22;
+
+    /** In place of the number of writes, this value says that the change starts with preconditions. Requires feature level 8. */
+    private static final int HAS_PRECONDITIONS = 16_383;
 
     private CommandCodec() {}
 
@@ -72,8 +77,12 @@ final class CommandCodec {
             records(write, out);
         } else if (command instanceof Command.WriteStaged staged) {
             out.writeByte(WRITE_STAGED);
-            StateEncoding.text(out, StateLimits.text("the name", staged.name(), StateLimits.SESSION_BYTES));
-            StateEncoding.number(out, staged.pieces());
+            staged(staged, out);
+        } else if (command instanceof Command.WriteStagedInEpoch write) {
+            out.writeByte(WRITE_STAGED_IN_EPOCH);
+            StateEncoding.node(out, write.node());
+            StateEncoding.number(out, write.epoch());
+            staged(write.staged(), out);
         } else if (command instanceof Command.Bind bind) {
             out.writeByte(BIND);
             bind(bind, out);
@@ -127,6 +136,10 @@ final class CommandCodec {
             throw new IllegalArgumentException(
                     "a change has " + change.ops().size() + " writes, more than " + StateLimits.CHANGE_OPS);
         }
+        if (!change.preconditions().isEmpty()) {
+            StateEncoding.number(out, HAS_PRECONDITIONS);
+            PreconditionCodec.write(change.preconditions(), out);
+        }
         StateEncoding.number(out, change.ops().size());
         for (Change.Op op : change.ops()) {
             StateEncoding.text(out, StateLimits.text("the table's name", op.table(), StateLimits.TABLE_BYTES));
@@ -166,14 +179,14 @@ final class CommandCodec {
         }
         NodeId node = kind == WRITE ? null : StateEncoding.node(in);
         long epoch = kind == WRITE ? 0 : epoch(in);
-        List<Change.Op> ops = change(in).ops();
+        Change writes = change(in);
         byte[] seed = StateEncoding.bytes(in, LatestStoreWritePosition.SEED_BYTES);
         long time = StateEncoding.number(in, Long.MAX_VALUE);
         List<byte[]> records = new ArrayList<>();
         for (int left = StateEncoding.count(in, StateLimits.CHANGE_OPS); left > 0; left--) {
             records.add(StateEncoding.bytes(in, StateLimits.COMMAND_BYTES));
         }
-        Change change = new Change(ops, records, time);
+        Change change = new Change(writes.ops(), records, time, writes.preconditions());
         return new Command.WriteRecords(
                 node == null ? new Command.Write(change) : new Command.WriteInEpoch(node, epoch, change), seed);
     }
@@ -231,7 +244,8 @@ final class CommandCodec {
         return switch (kind) {
             case WRITE -> new Command.Write(change(in));
             case WRITE_RECORDS -> records(in);
-            case WRITE_STAGED -> new Command.WriteStaged(session(in), StateEncoding.count(in, StateLimits.ROWS));
+            case WRITE_STAGED -> staged(in);
+            case WRITE_STAGED_IN_EPOCH -> new Command.WriteStagedInEpoch(StateEncoding.node(in), epoch(in), staged(in));
             case BIND -> bind(in);
             case BIND_FREE -> new Command.BindFree(bind(in), session(in));
             case UPDATE ->
@@ -251,6 +265,15 @@ final class CommandCodec {
         };
     }
 
+    private static void staged(Command.WriteStaged staged, DataOutput out) throws IOException {
+        StateEncoding.text(out, StateLimits.text("the name", staged.name(), StateLimits.SESSION_BYTES));
+        StateEncoding.number(out, staged.pieces());
+    }
+
+    private static Command.WriteStaged staged(DataInput in) throws IOException {
+        return new Command.WriteStaged(session(in), StateEncoding.count(in, StateLimits.ROWS));
+    }
+
     private static void move(Command.Move move, DataOutput out) throws IOException {
         StateEncoding.node(out, move.node());
         StateEncoding.number(out, move.epoch());
@@ -266,7 +289,15 @@ final class CommandCodec {
     }
 
     private static Change change(DataInput in) throws IOException {
-        int count = StateEncoding.count(in, StateLimits.CHANGE_OPS);
+        int count = StateEncoding.count(in, Integer.MAX_VALUE);
+        List<Precondition> preconditions = List.of();
+        if (count == HAS_PRECONDITIONS) {
+            preconditions = PreconditionCodec.read(in);
+            count = StateEncoding.count(in, Integer.MAX_VALUE);
+        }
+        if (count > StateLimits.CHANGE_OPS) {
+            throw new MalformedException(count + " is more than " + StateLimits.CHANGE_OPS);
+        }
         List<Change.Op> ops = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             String table = StateEncoding.text(in, StateLimits.TABLE_BYTES);
@@ -276,7 +307,7 @@ final class CommandCodec {
             byte[] value = delete ? new byte[0] : StateEncoding.bytes(in, StateLimits.VALUE_BYTES);
             ops.add(new Change.Op(table, key, value, delete, expected));
         }
-        return new Change(ops);
+        return new Change(ops, List.of(), 0, preconditions);
     }
 
     private static long epoch(DataInput in) throws IOException {

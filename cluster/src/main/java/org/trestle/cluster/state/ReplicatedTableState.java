@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
 
 /**
@@ -222,7 +223,27 @@ final class ReplicatedTableState {
                 }
             }
         }
+        for (Precondition condition : change.preconditions()) {
+            if (!holds(condition)) {
+                return new StateMachineResult(
+                        StateMachineResult.Status.CONFLICT, index, condition.table() + "/" + condition.key());
+            }
+        }
         return null;
+    }
+
+    private boolean holds(Precondition condition) {
+        SortedRows table = table(condition.table());
+        String key = condition.key();
+        if (condition instanceof Precondition.Count bounds) {
+            int count = key.isEmpty() ? table.size() : table.list(key).size();
+            return count >= bounds.min() && count <= bounds.max();
+        } else if (condition instanceof Precondition.Range range) {
+            return range.equals(Precondition.Range.of(range.table(), key, range.filter(), table.list(key)));
+        } else if (condition instanceof Precondition.Version version) {
+            return version.equals(Precondition.Version.of(version.table(), key, table.get(key)));
+        }
+        return table.get(key) != null;
     }
 
     private static boolean isLater(byte[] number, @Nullable Row row) {

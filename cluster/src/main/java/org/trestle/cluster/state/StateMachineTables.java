@@ -15,10 +15,14 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.CommandInFlightException;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.RowFilter;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
@@ -87,9 +91,20 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
-    public CompletionStage<Outcome> commit(Change change) {
+    public boolean checksPreconditions() {
+        return state.level() >= Cluster.LEVEL_READ_CONDITIONS;
+    }
+
+    /** Validates a change, and returns it in the form that all members understand. */
+    private Change prepare(Change change) {
         checkDeclared(change);
         ReplicatedTableState.checkDistinct(change);
+        return change.preconditions().isEmpty() || checksPreconditions() ? change : change.withPreconditions(List.of());
+    }
+
+    @Override
+    public CompletionStage<Outcome> commit(Change requested) {
+        Change change = prepare(requested);
         Epoch epoch = boundEpoch.get();
         return submit(withRecords(
                 change,
@@ -107,12 +122,11 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
-    public CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
+    public CompletionStage<Outcome> commitInEpoch(NodeId node, Change requested) {
         if (state.level() < Cluster.LEVEL_STORE_AND_QUOTAS || boundEpoch.get() != null) {
-            return commit(change);
+            return commit(requested);
         }
-        checkDeclared(change);
-        ReplicatedTableState.checkDistinct(change);
+        Change change = prepare(requested);
         return submit(withRecords(
                 change, new Command.WriteInEpoch(node, state.epochs().epoch(node), change)));
     }
@@ -160,11 +174,13 @@ public final class StateMachineTables implements Tables {
 
     @Override
     public CompletionStage<Outcome> commitStaged(String name, int pieces) {
-        Command staged = new Command.WriteStaged(name, pieces);
-        // That command has no epoch, so an empty change checks the epoch directly before it.
-        return boundEpoch.get() == null
-                ? submit(staged)
-                : commit(Change.of().build()).thenCompose(current -> submit(staged));
+        Command.WriteStaged staged = new Command.WriteStaged(name, pieces);
+        Epoch epoch = boundEpoch.get();
+        if (epoch != null && checksPreconditions()) {
+            return submit(new Command.WriteStagedInEpoch(epoch.node(), epoch.number(), staged));
+        }
+        // Older members know only the command without an epoch, so an empty change checks the epoch directly before it.
+        return epoch == null ? submit(staged) : commit(Change.of().build()).thenCompose(current -> submit(staged));
     }
 
     private static CompletionStage<Outcome> done(Outcome outcome) {
@@ -173,27 +189,49 @@ public final class StateMachineTables implements Tables {
 
     @Override
     public @Nullable Row get(String table, String key) {
-        return state.tables().table(table).get(key);
+        SortedRows rows = state.tables().table(table);
+        Row row = rows.get(key);
+        if (ReadSet.isTracking() && !isStorePosition(table, key)) {
+            ReadSet.recordRead(Precondition.Version.of(table, key, row), rows);
+        }
+        return row;
+    }
+
+    /** Every archived message advances this row, and the state machine reads it again when it numbers the records. */
+    private static boolean isStorePosition(String table, String key) {
+        return table.equals(LatestStoreWritePosition.TABLE) && key.equals(LatestStoreWritePosition.KEY);
+    }
+
+    private SortedRows readRange(String table, String prefix) {
+        SortedRows rows = state.tables().table(table);
+        if (ReadSet.isTracking()) {
+            ReadSet.recordRead(Precondition.Range.of(table, prefix, RowFilter.ALL, rows.list(prefix)), rows);
+        }
+        return rows;
     }
 
     @Override
     public List<Row> rows(String table) {
-        return state.tables().table(table).list();
+        return readRange(table, "").list();
     }
 
     @Override
     public List<Row> rows(String table, String prefix) {
-        return state.tables().table(table).list(prefix);
+        return readRange(table, prefix).list(prefix);
     }
 
     @Override
     public Iterator<Row> rowsFrom(String table, int offset) {
-        return state.tables().table(table).iterator(offset);
+        return readRange(table, "").iterator(offset);
     }
 
     @Override
     public int size(String table) {
-        return state.tables().table(table).size();
+        SortedRows rows = state.tables().table(table);
+        if (ReadSet.isTracking()) {
+            ReadSet.recordRead(new Precondition.Count(table, "", rows.size(), rows.size()), rows);
+        }
+        return rows.size();
     }
 
     @Override

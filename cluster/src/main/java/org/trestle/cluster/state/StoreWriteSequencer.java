@@ -88,7 +88,10 @@ final class StoreWriteSequencer {
                 LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY, after.encode(), false, Change.ANY));
         advancing = true;
         try {
-            return tables.apply(index, new Change(ops), () -> sink.applied(index, after, change.records()));
+            return tables.apply(
+                    index,
+                    new Change(ops).withPreconditions(change.preconditions()),
+                    () -> sink.applied(index, after, change.records()));
         } finally {
             advancing = false;
         }

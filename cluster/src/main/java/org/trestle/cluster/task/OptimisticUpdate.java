@@ -8,10 +8,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Retries a conditional commit after a conflict. A node has applied the conflicting change when it learns of the conflict,
+ * Commits a decision only if everything that it has read still holds ({@link ReadSet}), and otherwise repeats it.
+ *
+ * <p>A node has applied the conflicting change when it learns of the conflict,
  * so the next attempt starts at once, on the thread that reported it. A failed commit is never retried, because it may
  * still take effect.
  */
@@ -22,7 +25,7 @@ public final class OptimisticUpdate {
     /**
      * What one attempt has decided.
      *
-     * @param change the change, with the versions of the rows that were read; null if there is nothing to write
+     * @param change the change, with the versions of the rows that it replaces; null if there is nothing to write
      * @param result the result of the update, if the change is applied
      */
     public record Plan<T>(@Nullable Change change, T result) {}
@@ -45,29 +48,30 @@ public final class OptimisticUpdate {
             Function<Change, CompletionStage<Tables.Outcome>> commit,
             Planner<T> planner,
             Supplier<? extends Exception> exhausted) {
-        return retry(number -> attempt(commit, planner), Attempt::conflict, exhausted)
+        return retry(number -> attempt(commit, planner, new ReadSet(number)), Attempt::conflict, exhausted)
                 .thenApply(Attempt::result);
     }
 
     private record Attempt<T>(boolean conflict, T result) {}
 
     private static <T> CompletionStage<Attempt<T>> attempt(
-            Function<Change, CompletionStage<Tables.Outcome>> commit, Planner<T> planner) {
+            Function<Change, CompletionStage<Tables.Outcome>> commit, Planner<T> planner, ReadSet reads) {
         Plan<T> plan;
         try {
-            plan = planner.plan();
+            plan = reads.track(planner::plan);
         } catch (Exception refused) {
             return CompletableFuture.failedFuture(refused);
         }
         Change change = plan.change();
         return change == null
                 ? CompletableFuture.completedFuture(new Attempt<>(false, plan.result()))
-                : commit.apply(change).thenApply(outcome -> new Attempt<>(!outcome.applied(), plan.result()));
+                : commit.apply(reads.guard(change))
+                        .thenApply(outcome -> new Attempt<>(!outcome.applied(), plan.result()));
     }
 
     /**
      * Repeats an attempt until its result is not a conflict. This form is for attempts that read asynchronously or submit
-     * their change themselves.
+     * their change themselves. Each of them needs its own {@link ReadSet}.
      *
      * @param attempt receives the number of the attempt, starting at 1
      * @param exhausted creates the failure after {@link #MAX_ATTEMPTS} conflicts

@@ -37,6 +37,11 @@ public final class LocalTables implements Tables {
     }
 
     @Override
+    public boolean checksPreconditions() {
+        return tables.checksPreconditions();
+    }
+
+    @Override
     public TableCatalog catalog() {
         return tables.catalog();
     }

@@ -7,7 +7,6 @@ import static org.trestle.cluster.state.TestMachine.A;
 import static org.trestle.cluster.state.TestMachine.B;
 
 import java.lang.reflect.Proxy;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -51,7 +50,7 @@ final class FeatureLevelTest {
                     return new CompletableFuture<>();
                 });
         new StateMachineTables(machine.state, () -> log, index -> new CompletableFuture<>())
-                .commit(new Change(List.of(), List.of(record), 1));
+                .commit(Change.of().record(record, 1).build());
         return size[0];
     }
 

@@ -113,7 +113,7 @@ public final class GroupStore {
                         ErrorCategory.CONFLICT,
                         "groups need this release on every node; finish the upgrade first (\"xmpp cluster status\")");
             }
-            if (tables.size(TABLE) >= MAX_GROUPS) {
+            if (!tables.hasFewerRows(TABLE, MAX_GROUPS)) {
                 throw new AccountException(
                         ErrorCategory.CONFLICT,
                         "there are " + MAX_GROUPS + " groups, which is the limit; delete one first");

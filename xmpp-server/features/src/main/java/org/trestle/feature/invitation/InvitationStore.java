@@ -25,6 +25,8 @@ import org.trestle.base.crypto.Digests;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
@@ -149,9 +151,9 @@ final class InvitationStore {
         }
         // Links share their memory with the operator's settings, so users may fill only the smallest share of it.
         boolean full = invitation.kind().addsContact()
-                ? tables.size(TABLE) >= MAX_INVITATIONS_FOR_USERS
+                ? !tables.hasFewerRows(TABLE, MAX_INVITATIONS_FOR_USERS)
                         || !tables.admits(StateBudgets.STATE_SETTINGS, Priority.UNAUTHENTICATED)
-                : tables.size(TABLE) >= MAX_INVITATIONS;
+                : !tables.hasFewerRows(TABLE, MAX_INVITATIONS);
         if (full) {
             throw new AccountException(
                     ErrorCategory.BUSY, "the server has too many open invitations; an operator can revoke some");
@@ -177,10 +179,14 @@ final class InvitationStore {
 
     /** A user may also have no more links than remain for all users, so that the largest consumers are refused first. */
     private boolean hasUsedShare(String inviter) {
-        long own = tables.rows(TABLE).stream()
+        List<Row> all = ReadSet.untracked(() -> tables.rows(TABLE));
+        long own = all.stream()
                 .filter(row -> inviter.equals(Invitation.decode(row).contact()) && usable(row, Duration.ZERO) != null)
                 .count();
-        return own >= Math.min(MAX_INVITATIONS_PER_USER, MAX_INVITATIONS_FOR_USERS - tables.size(TABLE));
+        long free = Math.min(MAX_INVITATIONS_PER_USER, MAX_INVITATIONS_FOR_USERS - all.size()) - own;
+        // Concurrent links matter only if there are so many that they could be the rest of this user's share.
+        ReadSet.require(Precondition.Count.atMost(TABLE, "", all.size() + free - 1));
+        return free <= 0;
     }
 
     /** Returns the link with this token, or null unless it can be used now. */

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.calls.space.MeetingSpace;
@@ -100,7 +101,8 @@ public final class CallEventQueue {
                     call.peak(),
                     null));
         }
-        int count = Math.min(events.size(), MAX_EVENTS - tables.size(TABLE));
+        // Concurrent calls may exceed the limit by their own events, so that no call has to wait for another.
+        int count = Math.min(events.size(), MAX_EVENTS - ReadSet.untracked(() -> tables.size(TABLE)));
         for (int i = 0; i < count; i++) {
             // The rows of one change have the same version, so their keys keep them in order.
             change.put(

@@ -21,6 +21,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -161,8 +162,9 @@ public final class LiveCallStore {
 
     /** @param moving the call that needs another bridge, or null for a new call */
     private @Nullable AvailableCallBridge bestHost(@Nullable LiveCall moving) {
-        Map<String, Long> load =
-                list().stream().collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
+        // The load is an estimate: otherwise every participant of any call would conflict with this one.
+        Map<String, Long> load = ReadSet.untracked(this::list).stream()
+                .collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
         String ownSite = cluster.sites().siteOf(cluster.self());
         return hosts.available().stream()
                 .filter(host -> load.getOrDefault(host.domain(), 0L) < CallProtocol.MAX_CALLS_PER_BRIDGE)

@@ -160,7 +160,7 @@ public final class MeetingSpaceStore {
 
     CompletionStage<MeetingSpace> add(Map<MeetingSpaceField, String> values, Generate generate, Guard guard) {
         return update(() -> {
-            if (tables.image().size(TABLE) >= MAX_SPACES) {
+            if (!tables.hasFewerRows(TABLE, MAX_SPACES)) {
                 throw new MeetingSpaceException(
                         ErrorCategory.CONFLICT,
                         "there are " + MAX_SPACES + " spaces, which is the limit; delete one first");

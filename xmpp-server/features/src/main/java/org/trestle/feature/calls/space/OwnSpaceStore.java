@@ -121,7 +121,7 @@ public final class OwnSpaceStore implements AutoCloseable {
                 throw new MeetingSpaceException(
                         ErrorCategory.FORBIDDEN, "you may have at most " + quota() + " spaces; delete one first");
             }
-            requireRoom(tables.size(MeetingSpaceStore.TABLE) < MAX_SPACES_FOR_USERS);
+            requireRoom(tables.hasFewerRows(MeetingSpaceStore.TABLE, MAX_SPACES_FOR_USERS));
             byte[] row = FORMAT.write(out -> out.writeUTF(space.id()));
             change.put(NEWEST, owner, row, newest == null ? Change.ABSENT : newest.version());
         });

@@ -1,0 +1,137 @@
+package org.trestle.cluster.api;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects what the calling thread reads from the {@link Tables} during a decision, as the preconditions of the resulting
+ * change. It is bound to the thread so that it also sees the reads of every store and hook that the decision calls. A
+ * cache of rows must report its hits with {@link #require}. Outside a decision, nothing is collected.
+ */
+public final class ReadSet {
+    /** If the keys read from one table exceed this size, the change depends on the whole table, and so stays small. */
+    private static final int MAX_KEY_CHARS_PER_TABLE = 16 << 10;
+
+    /** The number of attempts that {@link #requireUnlessContended} applies to. */
+    private static final int UNCONTENDED_ATTEMPTS = 4;
+
+    private static final ThreadLocal<@Nullable ReadSet> CURRENT = new ThreadLocal<>();
+
+    /** Code that reads tables on the calling thread. */
+    @FunctionalInterface
+    public interface Reader<T, E extends Exception> {
+        T read() throws E;
+    }
+
+    /** Computes a change from the tables, or returns null if there is nothing to write. */
+    @FunctionalInterface
+    public interface Decision<E extends Exception> {
+        @Nullable
+        Change decide() throws E;
+    }
+
+    private static final class TableReads {
+        final Iterable<Row> atFirstRead;
+        final Set<Precondition> reads = new LinkedHashSet<>();
+        int keyChars;
+
+        TableReads(Iterable<Row> atFirstRead) {
+            this.atFirstRead = atFirstRead;
+        }
+    }
+
+    private final Map<String, TableReads> tables = new LinkedHashMap<>();
+    private final Set<Precondition> required = new LinkedHashSet<>();
+    private final int attempt;
+
+    public ReadSet() {
+        this(1);
+    }
+
+    /** @param attempt one more than the number of conflicts that the decision has had */
+    public ReadSet(int attempt) {
+        this.attempt = attempt;
+    }
+
+    /** Runs a decision, and returns its change with everything that it has read as preconditions. */
+    public <E extends Exception> @Nullable Change decide(Decision<E> decision) throws E {
+        Optional<Change> change = track(() -> Optional.ofNullable(decision.decide()));
+        return change.map(this::guard).orElse(null);
+    }
+
+    /** Adds the reads of {@code reader} to this set. A decision with asynchronous steps calls this for each step. */
+    public <T, E extends Exception> T track(Reader<T, E> reader) throws E {
+        return runWith(this, reader);
+    }
+
+    /** Reads rows on which the change does not depend. The caller states why a concurrent change of them is harmless. */
+    public static <T, E extends Exception> T untracked(Reader<T, E> reader) throws E {
+        return runWith(null, reader);
+    }
+
+    private static <T, E extends Exception> T runWith(@Nullable ReadSet reads, Reader<T, E> reader) throws E {
+        ReadSet outer = CURRENT.get();
+        CURRENT.set(reads);
+        try {
+            return reader.read();
+        } finally {
+            CURRENT.set(outer);
+        }
+    }
+
+    /** Returns the change with the reads so far as further preconditions. */
+    public Change guard(Change change) {
+        Set<Precondition> all = new LinkedHashSet<>(change.preconditions());
+        all.addAll(required);
+        tables.forEach((name, table) -> {
+            if (table.keyChars > MAX_KEY_CHARS_PER_TABLE) {
+                all.add(Precondition.Range.of(name, "", RowFilter.ALL, table.atFirstRead));
+            } else {
+                all.addAll(table.reads);
+            }
+        });
+        // A conditional write already checks its own row.
+        change.ops().forEach(op -> all.remove(new Precondition.Version(op.table(), op.key(), op.expected())));
+        return change.withPreconditions(List.copyOf(all));
+    }
+
+    /** Returns whether the thread is making a decision. Frequent reads ask this before they build a precondition. */
+    public static boolean isTracking() {
+        return CURRENT.get() != null;
+    }
+
+    /** Adds a precondition to the current decision. */
+    public static void require(Precondition condition) {
+        ReadSet current = CURRENT.get();
+        if (current != null) {
+            current.required.add(condition);
+        }
+    }
+
+    /**
+     * Like {@link #require}, but only for the first attempts. It is for a change that a flood of other changes must not
+     * prevent, and that a background task completes for the rows that it has missed.
+     */
+    public static void requireUnlessContended(Precondition condition) {
+        ReadSet current = CURRENT.get();
+        if (current != null && current.attempt <= UNCONTENDED_ATTEMPTS) {
+            current.required.add(condition);
+        }
+    }
+
+    /** Records a read for an implementation of {@link Tables}. {@code table} is the immutable table that was read. */
+    public static void recordRead(Precondition read, Iterable<Row> table) {
+        ReadSet current = CURRENT.get();
+        if (current != null) {
+            TableReads known = current.tables.computeIfAbsent(read.table(), name -> new TableReads(table));
+            if (known.keyChars <= MAX_KEY_CHARS_PER_TABLE && known.reads.add(read)) {
+                known.keyChars += read.table().length() + read.key().length();
+            }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package org.trestle.cluster.state;
+
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.RowFilter;
+import org.trestle.cluster.state.StateEncoding.MalformedException;
+
+/** Encodes the preconditions of a change. Each consists of its table, its key, its kind and the fields of that kind. */
+final class PreconditionCodec {
+    private static final int VERSION = 1;
+    private static final int EXISTS = 2;
+    private static final int COUNT = 3;
+    private static final int RANGE = 4;
+
+    private static final int ALL_ROWS = 0;
+    private static final int FIELD_PREFIX = 1;
+    private static final int SIMILAR_KEY = 2;
+
+    private PreconditionCodec() {}
+
+    static void write(List<Precondition> conditions, DataOutput out) throws IOException {
+        StateEncoding.number(out, conditions.size());
+        for (Precondition condition : conditions) {
+            StateEncoding.text(out, condition.table());
+            StateEncoding.text(out, condition.key());
+            if (condition instanceof Precondition.Version row) {
+                out.writeByte(VERSION);
+                StateEncoding.number(out, row.version());
+            } else if (condition instanceof Precondition.Count count) {
+                out.writeByte(COUNT);
+                StateEncoding.number(out, count.min());
+                StateEncoding.number(out, count.max());
+            } else if (condition instanceof Precondition.Range range) {
+                out.writeByte(RANGE);
+                filter(range.filter(), out);
+                StateEncoding.number(out, range.count());
+                StateEncoding.number(out, range.newestVersion());
+            } else {
+                out.writeByte(EXISTS);
+            }
+        }
+    }
+
+    static List<Precondition> read(DataInput in) throws IOException {
+        List<Precondition> conditions = new ArrayList<>();
+        for (int left = count(in); left > 0; left--) {
+            String table = text(in);
+            String key = text(in);
+            int kind = in.readUnsignedByte();
+            conditions.add(
+                    switch (kind) {
+                        case VERSION -> new Precondition.Version(table, key, version(in));
+                        case EXISTS -> new Precondition.Exists(table, key);
+                        case COUNT -> new Precondition.Count(table, key, count(in), count(in));
+                        case RANGE -> new Precondition.Range(table, key, filter(in), count(in), version(in));
+                        default -> throw new MalformedException("unknown precondition kind " + kind);
+                    });
+        }
+        return conditions;
+    }
+
+    private static void filter(RowFilter filter, DataOutput out) throws IOException {
+        if (filter instanceof RowFilter.FieldPrefix field) {
+            out.writeByte(FIELD_PREFIX);
+            StateEncoding.number(out, field.offset());
+            StateEncoding.text(out, field.text());
+        } else if (filter instanceof RowFilter.SimilarKey similar) {
+            out.writeByte(SIMILAR_KEY);
+            StateEncoding.text(out, similar.text());
+        } else {
+            out.writeByte(ALL_ROWS);
+        }
+    }
+
+    private static RowFilter filter(DataInput in) throws IOException {
+        int kind = in.readUnsignedByte();
+        return switch (kind) {
+            case ALL_ROWS -> RowFilter.ALL;
+            case FIELD_PREFIX -> new RowFilter.FieldPrefix(StateEncoding.count(in, StateLimits.VALUE_BYTES), text(in));
+            case SIMILAR_KEY -> new RowFilter.SimilarKey(text(in));
+            default -> throw new MalformedException("unknown row filter " + kind);
+        };
+    }
+
+    /** A decision may have looked for a key that no row can have, such as an empty or a very long one. */
+    private static String text(DataInput in) throws IOException {
+        return new String(StateEncoding.bytes(in, StateLimits.COMMAND_BYTES), StandardCharsets.UTF_8);
+    }
+
+    private static int count(DataInput in) throws IOException {
+        return StateEncoding.count(in, Integer.MAX_VALUE);
+    }
+
+    private static long version(DataInput in) throws IOException {
+        return StateEncoding.number(in, Long.MAX_VALUE);
+    }
+}
