@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -118,22 +119,34 @@ public final class MeetingData {
     }
 
     private CompletionStage<Rooms.Result> attempt(BareJid room, Edit edit, Consumer<Change.Builder> more, int number) {
+        ReadSet reads = new ReadSet(number);
+        Change.Builder change = Change.of();
+        if (!reads.track(() -> plan(change, room, edit, more, number))) {
+            return CompletableFuture.completedFuture(Rooms.Result.REFUSED);
+        }
+        Change planned = change.build();
+        return planned.ops().isEmpty()
+                ? CompletableFuture.completedFuture(Rooms.Result.APPLIED)
+                : rooms.commit(reads.guard(planned));
+    }
+
+    /** Adds the writes of an attempt to {@code change}, or returns false if the edit is refused. */
+    private boolean plan(Change.Builder change, BareJid room, Edit edit, Consumer<Change.Builder> more, int number) {
         Row row = tables.get(table, room + suffix);
         byte[] before = value(row);
         byte[] after = edit.of(before);
         if (after == before) {
-            return CompletableFuture.completedFuture(Rooms.Result.APPLIED);
+            return true;
         }
         if (!rooms.exists(room) || (after != null && after.length > MAX_BYTES)) {
-            return CompletableFuture.completedFuture(Rooms.Result.REFUSED);
+            return false;
         }
         if (number == 1 && author != null && !quota.admit(author, length(after) - length(before))) {
-            return CompletableFuture.completedFuture(Rooms.Result.REFUSED);
+            return false;
         }
-        Change.Builder change = Change.of();
         write(change, room, row, after);
         more.accept(change);
-        return rooms.commit(change.build());
+        return true;
     }
 
     /**

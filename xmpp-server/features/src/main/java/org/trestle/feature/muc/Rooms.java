@@ -6,18 +6,22 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.OccupantSnapshot;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.model.RoomEvent;
 import org.trestle.feature.muc.model.RoomEvent.GroupMessage;
@@ -100,7 +104,12 @@ public final class Rooms {
     // Methods that read the state of rooms.
 
     public boolean exists(BareJid room) {
-        return store.at(room).room() != null;
+        boolean exists = store.at(room).untrackedRoom() != null;
+        ReadSet.require(
+                exists
+                        ? new Precondition.Exists(Room.TABLE, room.toString())
+                        : new Precondition.Version(Room.TABLE, room.toString(), Change.ABSENT));
+        return exists;
     }
 
     /**
@@ -109,6 +118,21 @@ public final class Rooms {
      */
     public List<Occupant> occupants(BareJid room) {
         return store.at(room).primaryOccupants();
+    }
+
+    /** Returns the occupant with this nickname, or null. Unlike {@link #occupants}, it becomes a decision's precondition. */
+    public @Nullable Occupant occupantNamed(BareJid room, String nick) {
+        return store.at(room).byNickname(nick);
+    }
+
+    /** Returns whether an occupant matches. A decision that finds none depends on all occupants. */
+    public boolean hasOccupant(BareJid room, Predicate<Occupant> wanted) {
+        OccupantSnapshot occupants = store.at(room).snapshot();
+        if (occupants.all().stream().anyMatch(wanted)) {
+            return true;
+        }
+        occupants.requireUnchanged();
+        return false;
     }
 
     /** Returns the occupants of a room, using only the replicated tables. */
@@ -207,6 +231,7 @@ public final class Rooms {
     public CompletionStage<Boolean> affiliate(BareJid room, Jid user, Affiliation as) {
         return change(room, (live, known, change) -> {
             Room now = known.with(user.bare().toString(), as);
+            live.snapshot().requireSameAffected(known, now);
             store.put(change, live, now);
             List<RoomEvent> events = new ArrayList<>();
             for (Occupant each : live.occupants()) {
@@ -293,7 +318,7 @@ public final class Rooms {
     private CompletionStage<Boolean> commit(Decision decision) {
         return OptimisticUpdate.retry(
                         number -> {
-                            Change change = decision.decide();
+                            Change change = new ReadSet(number).decide(decision::decide);
                             return change == null ? CompletableFuture.completedFuture(Result.REFUSED) : commit(change);
                         },
                         Result.CONFLICT::equals,

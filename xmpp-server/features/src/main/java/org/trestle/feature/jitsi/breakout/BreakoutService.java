@@ -121,7 +121,7 @@ public final class BreakoutService implements JitsiService {
         } else if (action.equals(ACTION + "rename")) {
             BareJid room = room(request, main, "breakoutRoomJid");
             if (room != null) {
-                name(request, main, room);
+                name(request, main, room, false);
             }
         } else if (action.equals(ACTION + "move-to-room")) {
             move(request, main);
@@ -135,22 +135,24 @@ public final class BreakoutService implements JitsiService {
             request.refuse(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT, "a meeting may have at most " + MAX_ROOMS + " breakout rooms"));
         } else {
-            name(request, main, BreakoutRoomList.room(request.installation().companionRoom(main, label())));
+            name(request, main, BreakoutRoomList.room(request.installation().companionRoom(main, label())), true);
         }
     }
 
-    private void name(ParticipantServiceRequest request, BareJid main, BareJid room) {
+    private void name(ParticipantServiceRequest request, BareJid main, BareJid room, boolean adds) {
         String subject = request.element().attribute("subject");
         String name = subject == null ? "" : subject;
         if (name.length() > MAX_NAME_CHARS) {
             request.refuse(StanzaError.of(
                     Condition.NOT_ACCEPTABLE, "the name of a room may have at most " + MAX_NAME_CHARS + " characters"));
         } else {
-            request.reportFailure(data().chargedTo(request)
-                    .change(
-                            main,
-                            stored ->
-                                    BreakoutRoomList.of(stored).with(room, name).put(stored)));
+            request.reportFailure(data().chargedTo(request).change(main, stored -> {
+                // Another moderator may have removed this room, or added the last one, since the request was checked.
+                BreakoutRoomList list = BreakoutRoomList.of(stored);
+                if (adds ? list.names().size() < MAX_ROOMS : list.names().containsKey(room)) {
+                    list.with(room, name).put(stored);
+                }
+            }));
             meetings().rooms().subject(room, name);
         }
     }

@@ -26,8 +26,9 @@ record MainAndBreakoutRoomRules(BreakoutService breakout) implements RoomRules {
         return installation != null
                 && room.equals(breakout.main(room))
                 && breakout.roomList(room).names().keySet().stream()
-                        .flatMap(each -> breakout.meetings().rooms().occupants(each).stream())
-                        .anyMatch(user -> !installation.isServiceAccount(user.jid()));
+                        .anyMatch(each -> breakout.meetings()
+                                .rooms()
+                                .hasOccupant(each, user -> !installation.isServiceAccount(user.jid())));
     }
 
     @Override
@@ -41,8 +42,8 @@ record MainAndBreakoutRoomRules(BreakoutService breakout) implements RoomRules {
         }
         boolean inUse = breakout.roomList(main).with(main).stream()
                 .filter(each -> !each.equals(room))
-                .flatMap(each -> breakout.meetings().rooms().occupants(each).stream())
-                .anyMatch(each -> each.nick().equals(nick) && !each.jid().bare().equals(user.bare()));
+                .map(each -> breakout.meetings().rooms().occupantNamed(each, nick))
+                .anyMatch(each -> each != null && !each.jid().bare().equals(user.bare()));
         return inUse ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting") : null;
     }
 

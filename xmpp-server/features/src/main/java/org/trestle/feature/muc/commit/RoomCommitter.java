@@ -10,6 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.feature.muc.model.LiveRoom;
@@ -165,7 +166,8 @@ public final class RoomCommitter {
             CompletableFuture<Void> completed,
             boolean caughtUp) {
         OptimisticUpdate.retry(
-                        number -> attemptOnce(stanza, sender, decision, done, completed, caughtUp || number > 1),
+                        number -> attemptOnce(
+                                stanza, sender, decision, new ReadSet(number), done, completed, caughtUp || number > 1),
                         conflict -> conflict,
                         () -> new RoomException(
                                 Condition.RESOURCE_CONSTRAINT, "too many concurrent changes to this room; try again"))
@@ -192,13 +194,14 @@ public final class RoomCommitter {
             Stanza stanza,
             ConnectedPeer sender,
             Decision decision,
+            ReadSet reads,
             Runnable done,
             CompletableFuture<Void> completed,
             boolean caughtUp) {
         CompletionStage<Tables.Outcome> written;
         batcher.flush(sender.loop());
         try {
-            written = write(sender, decision, change -> log.append(change, sender));
+            written = write(sender, () -> reads.decide(decision::decide), change -> log.append(change, sender));
         } catch (RoomException refused) {
             if (caughtUp) {
                 return CompletableFuture.failedFuture(refused);
@@ -247,7 +250,10 @@ public final class RoomCommitter {
         });
     }
 
-    /** Commits a groupchat message. It does not wait for the sender's previous message. */
+    /**
+     * Commits a groupchat message. It does not wait for the sender's previous message, so a retry would change their order.
+     * It therefore has no preconditions, and each node checks the sender's voice when it applies the message.
+     */
     public CompletionStage<?> commitMessage(Stanza stanza, ConnectedPeer sender, boolean largeRoom, Decision decision) {
         CompletionStage<?> committed = submitMessage(stanza, sender, largeRoom, decision);
         backlog.track(stanza, sender, committed);

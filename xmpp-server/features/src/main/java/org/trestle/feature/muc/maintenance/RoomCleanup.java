@@ -15,6 +15,8 @@ import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
@@ -183,7 +185,7 @@ public final class RoomCleanup implements AutoCloseable {
      */
     private long attempt(String address, List<CompletableFuture<Duration>> attempts) {
         try {
-            Change change = nextChange(address);
+            Change change = new ReadSet().decide(() -> nextChange(address));
             if (change == null) {
                 succeeded(address);
                 return 0;
@@ -232,11 +234,13 @@ public final class RoomCleanup implements AutoCloseable {
         if (live == null || room == null) {
             return null; // The room has just been created, and this node has not decoded it yet.
         }
-        ledger.review(address);
+        ReadSet.untracked(() -> {
+            ledger.review(address); // The accounting does not influence the change.
+            return address;
+        });
         Change.Builder change = Change.of();
         if (store.isAbandoned(live)) {
-            // Delete the empty room. A concurrent join also writes the room's row, so it conflicts with this deletion
-            // and only one of the two changes is applied.
+            change.require(Precondition.Count.atMost(RoomStore.OCCUPANTS, address + "/", 0));
             store.delete(change, live, room);
             store.publish(change, live, List.of());
             return change.build();

@@ -10,13 +10,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.OccupantSnapshot;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.feature.muc.protocol.RoomPresenceHandler;
@@ -218,17 +221,27 @@ public final class RoomMemoryReclaimer {
                 Occupant occupant = live.byNickname(id.key().substring(address.length() + 1));
                 Change leave = occupant == null
                         ? null
-                        : presenceHandler.leave(
-                                live, occupant.session(), new byte[0], REMOVED, RoomEventSourceStanza.NONE);
+                        : new ReadSet()
+                                .decide(() -> presenceHandler.leave(
+                                        live, occupant.session(), new byte[0], REMOVED, RoomEventSourceStanza.NONE));
                 if (leave != null) {
                     leaves.add(leave);
                 }
-            } else if (!room.config().persistent()
-                    && live.occupants().stream().allMatch(each -> quota.isTemporary(each.jid()))) {
-                destructions.add(presenceHandler.destroy(
-                        live, room, BatchedRoomDeleter.notice("The server is short of memory.", null)));
+            } else {
+                Change destruction = new ReadSet().decide(() -> destroyIfAnonymous(live, room));
+                if (destruction != null) {
+                    destructions.add(destruction);
+                }
             }
         }
         return leaves.isEmpty() ? destructions : leaves;
+    }
+
+    private @Nullable Change destroyIfAnonymous(LiveRoom live, Room room) {
+        OccupantSnapshot occupants = live.snapshot();
+        occupants.requireUnchanged();
+        return !room.config().persistent() && occupants.all().stream().allMatch(each -> quota.isTemporary(each.jid()))
+                ? presenceHandler.destroy(live, room, BatchedRoomDeleter.notice("The server is short of memory.", null))
+                : null;
     }
 }

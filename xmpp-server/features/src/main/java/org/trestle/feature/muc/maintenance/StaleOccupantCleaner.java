@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.Timers;
@@ -11,9 +12,11 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.Occupant;
@@ -175,8 +178,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
             }
             for (LiveRoom live : store.all()) {
                 if (live.address().domain().equals(domain)) {
-                    live.occupants()
-                            .forEach(each -> remove(live, each.session(), List.of(332), () -> serviceDisabled(domain)));
+                    live.occupants().forEach(each -> remove(live, each.session(), List.of(332), now -> true));
                 }
             }
         });
@@ -192,7 +194,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
 
     /**
      * Removes occupants who are no longer allowed in the room, for example because they are banned. A ban normally
-     * removes them in its own log entry, but it misses occupants who joined concurrently through another node. This
+     * removes them in its own log entry, but it can miss concurrent joins during a flood or an upgrade. This
      * method therefore waits briefly, checks again, and removes only those who are still there.
      */
     private void removeUnadmitted(LiveRoom live) {
@@ -200,8 +202,8 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
             timers.after(jitter(), () -> {
                 LiveRoom now = store.at(live.address());
                 unadmitted(now)
-                        .forEach(each ->
-                                remove(now, each.session(), List.of(code(now, each)), () -> removeUnadmitted(now)));
+                        .forEach(each -> remove(
+                                now, each.session(), List.of(code(now, each)), current -> isUnadmitted(current, each)));
             });
         }
     }
@@ -212,12 +214,14 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
     }
 
     private static List<Occupant> unadmitted(LiveRoom live) {
+        return live.occupants().stream()
+                .filter(each -> isUnadmitted(live, each))
+                .toList();
+    }
+
+    private static boolean isUnadmitted(LiveRoom live, Occupant occupant) {
         Room room = live.room();
-        return room == null
-                ? List.of()
-                : live.occupants().stream()
-                        .filter(each -> !room.admits(each.jid()))
-                        .toList();
+        return room != null && !room.admits(occupant.jid());
     }
 
     /** Returns a random delay, so that nodes which want to make the same change rarely collide. */
@@ -227,21 +231,28 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
     }
 
     private void remove(LiveRoom live, String session) {
-        remove(live, session, List.of(), () -> remove(store.at(live.address()), session));
+        remove(live, session, List.of(), now -> true);
     }
 
-    private void remove(LiveRoom live, String session, List<Integer> codes, Runnable retry) {
-        Change change = presenceHandler.leave(live, session, new byte[0], codes, RoomEventSourceStanza.NONE);
-        if (change != null && cluster.serving()) {
-            writer.commit(change).whenComplete((outcome, failed) -> {
-                if (failed != null) {
-                    monitor.failed(failed);
-                    retryScan();
-                } else if (!outcome.applied()) {
-                    timers.after(Duration.ofMillis(SHORT_DELAY_MILLIS), retry);
-                }
-            });
-        }
+    /** @param isDue tests for each attempt whether the reason for the removal still applies */
+    private void remove(LiveRoom live, String session, List<Integer> codes, Predicate<LiveRoom> isDue) {
+        OptimisticUpdate.commit(
+                        writer::commit,
+                        () -> {
+                            LiveRoom now = store.at(live.address());
+                            Change change = cluster.serving() && isDue.test(now)
+                                    ? presenceHandler.leave(
+                                            now, session, new byte[0], codes, RoomEventSourceStanza.NONE)
+                                    : null;
+                            return new OptimisticUpdate.Plan<>(change, true);
+                        },
+                        () -> new ClusterUnavailableException("the room " + live.address() + " keeps changing"))
+                .whenComplete((removed, failed) -> {
+                    if (failed != null) {
+                        monitor.failed(failed);
+                        retryScan();
+                    }
+                });
     }
 
     private void retryScan() {
@@ -273,7 +284,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
                         remove(live, each.session());
                     }
                 } else if (isOutOfReach(live, each) && ++removals <= MAX_REMOVALS_PER_PASS) {
-                    remove(live, each.session(), List.of(code(live, each)), this::retryScan);
+                    remove(live, each.session(), List.of(code(live, each)), now -> isOutOfReach(now, each));
                 }
             }
         }

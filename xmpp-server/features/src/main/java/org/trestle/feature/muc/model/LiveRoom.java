@@ -10,13 +10,20 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.feature.muc.model.RoomEvent.GroupMessage;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 
-/** This node's in-memory view of a room. Written on the thread that applies the log; any thread may read it. */
+/**
+ * This node's in-memory view of a room. Written on the thread that applies the log; any thread may read it. Reads of the
+ * room and of single occupants are added to the {@link ReadSet} of a decision. For all occupants, a decision uses
+ * {@link #snapshot}.
+ */
 public final class LiveRoom {
     private static final int LARGE_ROOM_OCCUPANTS = 50;
     private static final int MAX_EXPELLED_SESSIONS = 128;
@@ -116,6 +123,16 @@ public final class LiveRoom {
 
     /** Returns the stored state of the room, or null if the room does not exist. */
     public @Nullable Room room() {
+        Room known = room;
+        if (ReadSet.isTracking()) {
+            ReadSet.require(new Precondition.Version(
+                    Room.TABLE, address.toString(), known == null ? Change.ABSENT : known.version()));
+        }
+        return known;
+    }
+
+    /** Like {@link #room()}, for a decision that remains right if the room changes. */
+    public @Nullable Room untrackedRoom() {
         return room;
     }
 
@@ -171,6 +188,10 @@ public final class LiveRoom {
         return occupantIndex.byKey.values();
     }
 
+    public OccupantSnapshot snapshot() {
+        return new OccupantSnapshot(address, occupants());
+    }
+
     /**
      * Returns whether the room is large enough that events which happen at about the same time are delivered in one
      * batch.
@@ -186,16 +207,35 @@ public final class LiveRoom {
 
     /** Returns all sessions that share the nickname. */
     public List<Occupant> sessions(String nick) {
-        return occupants().stream().filter(each -> each.nick().equals(nick)).toList();
+        Map<String, Occupant> byKey = occupantIndex.byKey;
+        if (ReadSet.isTracking()) {
+            recordRead(nick, byKey.get(nick));
+            new OccupantSnapshot(address, byKey.values()).requireSameSecondarySessions(nick);
+        }
+        return byKey.values().stream().filter(each -> each.nick().equals(nick)).toList();
     }
 
     /** Returns the primary session of the nickname. */
     public @Nullable Occupant byNickname(String nick) {
-        return occupantIndex.byKey.get(nick);
+        Occupant occupant = occupantIndex.byKey.get(nick);
+        recordRead(nick, occupant);
+        return occupant;
     }
 
     public @Nullable Occupant occupantOf(String session) {
-        return occupantIndex.bySession.get(session);
+        Occupant occupant = occupantIndex.bySession.get(session);
+        // Only the session itself can join, and its requests are sequential, so its absence needs no precondition.
+        if (occupant != null) {
+            recordRead(occupant.keySuffix(), occupant);
+        }
+        return occupant;
+    }
+
+    private void recordRead(String keySuffix, @Nullable Occupant occupant) {
+        if (ReadSet.isTracking()) {
+            ReadSet.require(new Precondition.Version(
+                    Occupant.TABLE, address + "/" + keySuffix, occupant == null ? Change.ABSENT : occupant.version()));
+        }
     }
 
     public void put(Occupant occupant) {
@@ -305,8 +345,8 @@ public final class LiveRoom {
     }
 
     /**
-     * Returns whether this is a temporary room without occupants. Such a room can remain if its last two occupants
-     * leave concurrently, because each departure still sees the other occupant and does not delete the room.
+     * Returns whether this is a temporary room without occupants. Such a room remains if its last occupant was
+     * kicked, or if its rules kept it when that occupant left.
      */
     public boolean isAbandoned() {
         Room known = room;

@@ -25,12 +25,17 @@ public record Occupant(
         byte[] presence,
         long version,
         long identity) {
+    public static final String TABLE = "room-occupants";
+
+    /** The position of the JID in a row, after the format's version and the JID's length. */
+    static final int JID_OFFSET_BYTES = 3;
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     /**
      * Separates the nickname from the session ID in the key of a secondary session. No nickname contains this
      * character.
      */
-    private static final char SESSION_SEPARATOR = '\n';
+    static final char SESSION_SEPARATOR = '\n';
 
     /**
      * Returns the part of the row's key that follows the room JID. For the primary session of a nickname, this is the

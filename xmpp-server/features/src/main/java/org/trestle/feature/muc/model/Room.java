@@ -40,6 +40,8 @@ public record Room(
      */
     public record Subject(String nick, byte[] content, long at) {}
 
+    public static final String TABLE = "rooms";
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Creates a room whose {@link #archived} setting has its default value. */

@@ -14,6 +14,7 @@ import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.OccupantSnapshot;
 import org.trestle.feature.muc.model.Role;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.model.RoomEvent;
@@ -204,6 +205,7 @@ final class RoomAdminHandler {
 
     /** Applies a new configuration to the current occupants. */
     void apply(Change.Builder change, LiveRoom live, Room before, Room now, List<RoomEvent> events) {
+        live.snapshot().requireSameAffected(before, now);
         events.addAll(notices.announcements(live, before, now));
         names.releaseFormerMembers(change, live.address(), before, now);
         for (Occupant each : live.occupants()) {
@@ -252,12 +254,14 @@ final class RoomAdminHandler {
 
         private final Set<String> reserved = new HashSet<>();
         private final Room original;
+        private final OccupantSnapshot occupants;
         private Room room;
         private boolean affiliated;
 
         Edit(LiveRoom live, Room room, String actor) {
             this.live = live;
             this.original = room;
+            this.occupants = live.snapshot();
             this.room = room;
             this.actor = actor;
         }
@@ -404,6 +408,7 @@ final class RoomAdminHandler {
 
         @Nullable
         Change change() {
+            occupants.requireSameAffected(original, room);
             updateOccupants();
             events.addAll(notices.announcements(live, original, room));
             if (!affiliated && events.isEmpty()) {

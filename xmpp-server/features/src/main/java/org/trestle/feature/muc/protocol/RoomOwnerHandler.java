@@ -131,7 +131,9 @@ final class RoomOwnerHandler {
                 defaults.archived());
         Map<String, String> persistent = new HashMap<>(settings);
         persistent.put("persistentroom", "1");
-        return configureForOperator(live, initial, persistent);
+        Change.Builder change = Change.of();
+        store.create(change, live, configureForOperator(live, initial, persistent));
+        return change.build();
     }
 
     /** Configures a room for an operator, who has an owner's rights. */
@@ -147,6 +149,9 @@ final class RoomOwnerHandler {
                 !now.config().persistent() && live.occupants().isEmpty(),
                 Condition.NOT_ALLOWED,
                 "an empty room cannot be temporary; \"xmpp room destroy\" deletes it");
+        if (!now.config().persistent()) {
+            live.snapshot().requireAtLeast(1);
+        }
         return configure(live, before, now, live.address());
     }
 

@@ -12,6 +12,7 @@ import org.trestle.feature.muc.model.HistoryRequest;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.OccupantSnapshot;
 import org.trestle.feature.muc.model.Role;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.model.RoomConfig;
@@ -111,6 +112,7 @@ public final class RoomPresenceHandler {
         remoteOccupants.checkJoin(live, from, session);
         checkNickname(live, nick, from);
         Room last = live.room();
+        OccupantSnapshot occupants = live.snapshot();
         Room before = store.isAbandoned(live) ? null : last;
         store.limits().checkRooms(live, from, session, before == null);
         List<Integer> codes = List.of();
@@ -132,10 +134,14 @@ public final class RoomPresenceHandler {
                 RoomMemoryQuotaCalculator.setCreator(more, live.address(), from);
             }
             store.create(change, live, more.build());
+            occupants.requireUnchanged();
             codes = List.of(201);
         } else {
             room = withRuleAffiliation(rules, live, before, from);
             admit(live, room, from, nick, x);
+            if (!room.config().persistent() && !occupants.all().isEmpty()) {
+                occupants.requireAtLeast(1); // Otherwise the room is abandoned, and this join replaces it.
+            }
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
                 // A non-member who was admitted by password becomes a member.
                 room = room.with(from.bare().toString(), Affiliation.MEMBER);
@@ -154,8 +160,7 @@ public final class RoomPresenceHandler {
                 holder != null && !holder.jid().bare().equals(from.bare()),
                 Condition.CONFLICT,
                 "this nickname is already in use in this room");
-        // If the room is nearly full, also rewrite the room's row, so that concurrent joins conflict. A join that loses
-        // the conflict is retried, and then checks the occupant limit again.
+        // Below feature level 8, the joins of a nearly full room rewrite its row, so that they conflict.
         boolean contended =
                 before != null && staleSession == null && store.limits().checkOccupants(live, room, from);
         if (contended || !room.equals(before)) {
@@ -241,16 +246,15 @@ public final class RoomPresenceHandler {
                 !config.password().isEmpty() && affiliation != Affiliation.OWNER && !passwordMatches && !either,
                 Condition.NOT_AUTHORIZED,
                 "the password for this room is missing or wrong");
-        RoomException.when(
-                config.maxOccupants() > 0
-                        && live.byNickname(nick) == null
-                        && live.primaryOccupants().stream()
-                                        .filter(each -> !rules.isServiceAccount(each.jid()))
-                                        .count()
-                                >= config.maxOccupants()
-                        && !isAdmin,
-                Condition.SERVICE_UNAVAILABLE,
-                "this room is full");
+        if (config.maxOccupants() > 0 && live.byNickname(nick) == null && !isAdmin) {
+            OccupantSnapshot occupants = live.snapshot();
+            long free = config.maxOccupants()
+                    - occupants.all().stream()
+                            .filter(each -> each.primary() && !rules.isServiceAccount(each.jid()))
+                            .count();
+            RoomException.when(free <= 0, Condition.SERVICE_UNAVAILABLE, "this room is full");
+            occupants.requireGrowthOfAtMost(free - 1);
+        }
     }
 
     private Change rename(LiveRoom live, Occupant known, Occupant present, RoomEventSourceStanza origin)
@@ -281,8 +285,10 @@ public final class RoomPresenceHandler {
     private void checkNickname(LiveRoom live, String nick, Jid user) throws RoomException {
         String visible = ReservedNicknames.visibleForm(nick);
         RoomException.when(visible.isEmpty(), Condition.JID_MALFORMED, "the nickname must contain a visible character");
+        OccupantSnapshot occupants = live.snapshot();
+        occupants.requireSameLookalikes(visible);
         RoomException.when(
-                live.occupants().stream()
+                occupants.all().stream()
                         .anyMatch(each -> !each.nick().equals(nick)
                                 && !each.jid().bare().equals(user.bare())
                                 && ReservedNicknames.visibleForm(each.nick()).equals(visible)),
@@ -309,15 +315,20 @@ public final class RoomPresenceHandler {
         if (gone == null) {
             return null;
         }
-        Room room = live.room();
+        // A change of the room that concerns this occupant also writes the occupant's row. No other may delay a
+        // departure.
+        Room room = live.untrackedRoom();
         Change.Builder change = Change.of();
         boolean nicknameRetained = remove(change, live, gone);
         // A room that is persistent by default is not kept if its owner has left without configuring it.
-        if (room != null
-                && (!room.config().persistent() || room.locked())
-                && live.occupants().size() == 1
-                && !store.rules(live).keepsEmptyRoom(live.address())) {
-            store.delete(change, live, room);
+        if (room != null && (!room.config().persistent() || room.locked())) {
+            OccupantSnapshot occupants = live.snapshot();
+            if (occupants.all().size() > 1) {
+                occupants.requireAtLeast(2);
+            } else if (!store.rules(live).keepsEmptyRoom(live.address())) {
+                occupants.requireUnchanged();
+                store.delete(change, live, room);
+            }
         }
         Affiliation affiliation = room == null ? Affiliation.NONE : room.affiliation(gone.jid());
         store.publish(change, live, departureEvents(gone, nicknameRetained, affiliation, codes, "", content), origin);
@@ -372,7 +383,9 @@ public final class RoomPresenceHandler {
 
     public void destroy(Change.Builder change, LiveRoom live, Room room, Element more) {
         store.delete(change, live, room);
-        BatchedRoomDeleter.evict(change, live.address().toString(), live.occupants(), more.toString());
+        OccupantSnapshot occupants = live.snapshot();
+        occupants.requireUnchangedUnlessContended();
+        BatchedRoomDeleter.evict(change, live.address().toString(), occupants.all(), more.toString());
     }
 
     public static byte[] subject(String text) {

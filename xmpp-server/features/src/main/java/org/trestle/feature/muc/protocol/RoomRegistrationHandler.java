@@ -107,6 +107,7 @@ final class RoomRegistrationHandler {
                 "the request must contain the registration form");
         RoomConfig config = room.config();
         boolean member = room.affiliation(requester).atLeast(Affiliation.MEMBER);
+        live.snapshot().requireSameSessionsOf(requester.bare().toString());
         List<Role> roles = live.occupants().stream()
                 .filter(each -> each.jid().bare().equals(requester.bare()))
                 .map(Occupant::role)

@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
@@ -45,9 +46,13 @@ public final class BatchedRoomDeleter {
 
     /**
      * Returns the history rows of a room, and its rows in the tables whose names start with
-     * {@link RoomStore#TABLE_PREFIX}.
+     * {@link RoomStore#TABLE_PREFIX}. A deletion does not depend on them, because later batches delete what it has missed.
      */
     public static List<Row> dependentRows(Tables tables, String room) {
+        return ReadSet.untracked(() -> readDependentRows(tables, room));
+    }
+
+    private static List<Row> readDependentRows(Tables tables, String room) {
         List<Row> rows = new ArrayList<>(tables.rows(RoomStore.EVENTS, room + "/"));
         rows.removeIf(row -> RoomStore.isTransient(row.key()));
         for (String table : tables.names()) {
@@ -108,9 +113,10 @@ public final class BatchedRoomDeleter {
                 new ReplicatedRoomEventBatch(events, RoomEventSourceStanza.NONE).encode());
     }
 
+    /** Returns the occupants. Later batches remove those who have joined while a deletion was in flight. */
     public static List<Occupant> occupants(Tables tables, String room) {
         String prefix = room + "/";
-        return tables.rows(RoomStore.OCCUPANTS, prefix).stream()
+        return ReadSet.untracked(() -> tables.rows(RoomStore.OCCUPANTS, prefix)).stream()
                 .map(row -> Occupant.decode(row.key().substring(prefix.length()), row))
                 .toList();
     }

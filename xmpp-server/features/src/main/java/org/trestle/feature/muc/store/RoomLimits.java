@@ -11,6 +11,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.OccupantSnapshot;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.feature.muc.model.RoomRules;
@@ -68,8 +69,8 @@ public final class RoomLimits {
     private static final int EXTRA_ADMINISTRATORS = 10;
 
     /**
-     * When a room is this close to its occupant limit, joins are serialized so that two nodes cannot both admit the
-     * last occupant.
+     * Below feature level 8, joins are serialized when a room is this close to its occupant limit, so that two nodes
+     * cannot both admit the last occupant.
      */
     private static final int CONTENDED_PLACES = 8;
 
@@ -151,7 +152,8 @@ public final class RoomLimits {
      * Refuses a new occupant if the room has reached the server-wide occupant limit. Each session counts as one
      * occupant.
      *
-     * @return whether the room is nearly full, in which case the caller must serialize this join with concurrent joins
+     * @return whether the caller must serialize this join with concurrent joins, because the room is nearly full and the
+     *     commit cannot check the limit
      */
     public boolean checkOccupants(LiveRoom live, Room room, Jid user) throws RoomException {
         if (quota.isReserved(live, user)) {
@@ -165,11 +167,17 @@ public final class RoomLimits {
         } else if (temporary && !quota.isChargedToAnonymous(live)) {
             max -= max / 10; // Anonymous users and guests may fill only 90% of a room that an account created.
         }
+        OccupantSnapshot occupants = live.snapshot();
         long present = rules.areMeetings()
-                ? live.occupants().stream()
+                ? occupants.all().stream()
                         .filter(each -> !rules.isServiceAccount(each.jid()))
                         .count()
-                : live.occupants().size();
+                : occupants.all().size();
+        if (tables.checksPreconditions()) {
+            RoomException.when(present >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
+            occupants.requireGrowthOfAtMost(max - present - 1);
+            return false;
+        }
         boolean contended = max - present <= CONTENDED_PLACES;
         // Joins that are still being committed also count towards the limit. Subtract a margin from them, because some
         // may already be counted in "present", and double counting could make the room appear full.

@@ -20,6 +20,8 @@ import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.HistoryEntry;
@@ -44,8 +46,8 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
  * nickname or the event's key suffix.
  */
 public final class RoomStore {
-    public static final String ROOMS = "rooms";
-    public static final String OCCUPANTS = "room-occupants";
+    public static final String ROOMS = Room.TABLE;
+    public static final String OCCUPANTS = Occupant.TABLE;
     public static final String EVENTS = "room-events";
 
     /** The name prefix of tables that hold additional data per room. Their rows are deleted together with the room. */
@@ -343,7 +345,7 @@ public final class RoomStore {
                 BatchedRoomDeleter.deleteRows(change, remains) < remains.size() || live.destroyNotice() != null,
                 Condition.RESOURCE_CONSTRAINT,
                 "the previous room at this address is still being removed; try again");
-        more.ops().forEach(op -> change.put(op.table(), op.key(), op.value()));
+        change.add(more);
     }
 
     /**
@@ -407,15 +409,19 @@ public final class RoomStore {
      * history row with the given key, so the oldest message is not evicted.
      */
     void replaceMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, String key) {
-        change.delete(EVENTS, key).put(EVENTS, live.address() + "/" + keySuffix(), entry.encode());
+        change.require(new Precondition.Exists(EVENTS, key))
+                .delete(EVENTS, key)
+                .put(EVENTS, live.address() + "/" + keySuffix(), entry.encode());
+    }
+
+    /** No decision depends on the whole history, to which a busy room adds messages faster than it could be repeated. */
+    private List<Row> eventRows(LiveRoom live) {
+        return ReadSet.untracked(() -> tables.rows(EVENTS, live.address() + "/"));
     }
 
     /** Returns the log index of the room's most recent event. */
     long latest(LiveRoom live) {
-        return tables.rows(EVENTS, live.address() + "/").stream()
-                .mapToLong(Row::version)
-                .max()
-                .orElse(0);
+        return eventRows(live).stream().mapToLong(Row::version).max().orElse(0);
     }
 
     /**
@@ -427,7 +433,7 @@ public final class RoomStore {
         // row is deleted. In the opposite order, a row deleted between the two reads would be returned as a valid
         // message.
         Set<String> hidden = rejectedMessages.keys();
-        List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
+        List<Row> rows = new ArrayList<>(eventRows(live));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));
         return rows;
     }

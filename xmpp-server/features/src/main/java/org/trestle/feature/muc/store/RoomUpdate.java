@@ -14,6 +14,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -114,7 +116,11 @@ public final class RoomUpdate {
         Room before = original == null ? current : original;
         Change.Builder change = Change.of();
         Room after = original == null ? edit.apply(current, change) : current;
-        List<Row> occupants = tables.rows(RoomStore.OCCUPANTS, address + "/");
+        // The next step updates the occupants who join before this one is applied.
+        List<Row> occupants = ReadSet.untracked(() -> tables.rows(RoomStore.OCCUPANTS, address + "/"));
+        if (occupants.isEmpty()) {
+            ReadSet.require(Precondition.Count.atMost(RoomStore.OCCUPANTS, address + "/", 0));
+        }
         List<RoomEvent> events = new ArrayList<>();
         byte[] encoded = after.encode();
         boolean edited = !Arrays.equals(encoded, current.encode())
