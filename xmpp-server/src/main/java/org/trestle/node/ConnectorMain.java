@@ -3,9 +3,11 @@ package org.trestle.node;
 import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.bridge.connector.ConnectorConfig;
@@ -19,7 +21,9 @@ import org.trestle.runtime.config.Options;
 import org.trestle.runtime.logs.Logs;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.process.SecretFileCheck;
+import org.trestle.runtime.process.SighupHandler;
 import org.trestle.runtime.process.SystemdNotifier;
+import org.trestle.runtime.shell.BuildInfo;
 
 /** The entry point of {@code trestle connector --config FILE}, which runs the connector until it is stopped. */
 public final class ConnectorMain {
@@ -31,11 +35,22 @@ public final class ConnectorMain {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectorMain.class);
     private static final String USAGE = """
-            trestle connector --config FILE
-              --config FILE  the connector's configuration, as written by "trestle connector init"
+            trestle connector --config FILE [--check]
+              --config FILE  the connector's configuration, as written by "trestle connector init"; SIGHUP reloads it
+              --check        only checks the options in the file
             """;
 
-    private ConnectorMain() {}
+    private static final Duration UPGRADE_CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    private final Path file;
+    private final ConnectorService connector;
+    private BuildInfo installed = BuildInfo.CURRENT;
+    private boolean reloadFailed;
+
+    private ConnectorMain(Path file, ConnectorService connector) {
+        this.file = file;
+        this.connector = connector;
+    }
 
     public static void main(String[] arguments) {
         System.exit(Programs.runOrFail(() -> run(
@@ -49,25 +64,37 @@ public final class ConnectorMain {
             out.print(USAGE);
             return 0;
         }
+        boolean checkOnly = arguments.contains("--check");
         try {
-            Path file = Programs.Arguments.of(arguments, USAGE).config();
+            Path file = Programs.Arguments.of(
+                            arguments.stream()
+                                    .filter(word -> !word.equals("--check"))
+                                    .toList(),
+                            USAGE)
+                    .config();
             if (file == null) {
                 err.print(USAGE);
                 return 1;
             }
             Options options = ConfigFile.read(file);
             LimitOptions.install(options);
-            Logs.set(NodeConfig.Log.read(options));
-            ConnectorService connector =
-                    new ConnectorService(ConnectorConfig.read(options), NodeListFile.defaultDirectory(file));
+            NodeConfig.Log logging = NodeConfig.Log.read(options);
+            ConnectorConfig config = ConnectorConfig.read(options);
+            if (checkOnly) {
+                out.println("the options in " + file + " are valid");
+                return 0;
+            }
+            Logs.set(logging);
+            openLibraries();
+            ConnectorService connector = new ConnectorService(config, NodeListFile.defaultDirectory(file));
             String warning = SecretFileCheck.warning(file);
             if (warning != null) {
                 log.warn("{}", warning);
             }
-            serve(connector);
+            new ConnectorMain(file, connector).serve();
             return 0;
         } catch (ConfigurationException failure) {
-            err.println("trestle: cannot start the connector: " + failure.getMessage());
+            err.println("trestle: " + (checkOnly ? "" : "cannot start the connector: ") + failure.getMessage());
             return SystemdNotifier.configurationExitCode();
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
@@ -75,7 +102,16 @@ public final class ConnectorMain {
         }
     }
 
-    private static void serve(ConnectorService connector) throws ConfigurationException, InterruptedException {
+    /**
+     * Makes the class loader open every JAR, by searching for a resource that none has. It keeps them open, so that classes
+     * which are loaded after an upgrade of the package still come from the running version.
+     */
+    private static void openLibraries() {
+        ConnectorMain.class.getClassLoader().getResource("no-such-resource");
+    }
+
+    private void serve() throws ConfigurationException, InterruptedException {
+        SighupHandler.install(this::reload);
         connector.start();
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime()
@@ -87,6 +123,44 @@ public final class ConnectorMain {
                         },
                         "stop"));
         SystemdNotifier.ready();
-        stopped.await();
+        while (!stopped.await(UPGRADE_CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+            checkForUpgrade();
+        }
+    }
+
+    private synchronized void reload() {
+        try {
+            Options options = ConfigFile.read(file);
+            NodeConfig.Log logging = NodeConfig.Log.read(options);
+            connector.reload(ConnectorConfig.read(options));
+            Logs.set(logging);
+            reloadFailed = false;
+        } catch (ConfigurationException invalid) {
+            log.warn("the reload has failed, so the previous configuration stays in use: {}", invalid.getMessage());
+            reloadFailed = true;
+        }
+        reportStatus();
+    }
+
+    private synchronized void checkForUpgrade() {
+        BuildInfo found = BuildInfo.installed();
+        if (!found.equals(installed)) {
+            installed = found;
+            log.warn("{}", versionStatus());
+            reportStatus();
+        }
+    }
+
+    private String versionStatus() {
+        String running = BuildInfo.CURRENT.text() + " is running";
+        return installed.equals(BuildInfo.CURRENT)
+                ? running
+                : "restart pending: " + running + ", but " + installed.text()
+                        + " is installed; run \"systemctl restart trestle-connector\" when no call is in progress";
+    }
+
+    private void reportStatus() {
+        connector.report(!installed.equals(BuildInfo.CURRENT), reloadFailed);
+        SystemdNotifier.status((reloadFailed ? "the last reload has failed, see the log; " : "") + versionStatus());
     }
 }

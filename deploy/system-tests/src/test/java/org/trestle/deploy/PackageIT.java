@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -132,6 +133,44 @@ final class PackageIT {
 
         inside = withoutSystemd;
         tarballRunsWithExistingData("/srv/its data");
+    }
+
+    @Test
+    void aConnectorsHostGetsNoNodeAndKeepsItsConnectorThroughReloadsAndUpgrades() throws Exception {
+        Files.copy(ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling(".")), machine.resolve("trestle.deb"));
+        assumeTrue(boot(), "systemd cannot boot in a container on this host");
+        String installed = "/var/lib/trestle/connector.conf";
+        Files.writeString(machine.resolve("connector.conf"), "trestle.connector.client-port = 5322");
+        runInside("install", "-D", "-m", "600", "/connector.conf", installed);
+        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        runInside("sh", "-c", "systemctl enable --now trestle-connector || ! journalctl -u trestle-connector");
+        String process = runInside("systemctl", "show", "--property=MainPID", "trestle-connector");
+
+        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        runInside("sed", "-i", "s/^version=.*/version=99.0.0/", "/usr/lib/trestle/lib/build.properties");
+        awaitConnectorStatus("Status:.*restart pending");
+        runInside("sed", "-i", "s/5322/wrong/", installed);
+        runInside("sh", "-c", "! systemctl reload trestle-connector");
+        runInside("sed", "-i", "s/wrong/5323/", installed);
+        runInside("systemctl", "reload", "trestle-connector");
+        awaitConnectorStatus("reloaded.*127.0.0.1:5323");
+
+        assertEquals(process, runInside("systemctl", "show", "--property=MainPID", "trestle-connector"));
+        runInside("sh", "-c", "! systemctl is-enabled trestle && ! test -e /var/lib/trestle/cluster");
+    }
+
+    private void awaitConnectorStatus(String pattern) {
+        Supplier<String> status = () -> {
+            try {
+                return runInside("systemctl", "status", "--full", "trestle-connector");
+            } catch (IOException | InterruptedException failed) {
+                throw new AssertionError(failed);
+            }
+        };
+        Await.untilTrue(
+                Await.TIMEOUT,
+                status,
+                () -> Pattern.compile(pattern).matcher(status.get()).find());
     }
 
     @Test

@@ -1,5 +1,8 @@
 package org.trestle.bridge.connector;
 
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -8,6 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NodeOptionsReader;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.DomainName;
 import org.trestle.runtime.config.NodeConfig;
@@ -18,6 +22,7 @@ import org.trestle.runtime.config.Options;
  *
  * @param secrets the secrets of the components that may connect, by name
  * @param domains the names in the self-signed certificate
+ * @param monitoring the address of the health check and the metrics, or null
  * @param startTls whether clients are offered STARTTLS
  * @param tls the certificate for STARTTLS; its files are null if it is self-signed
  * @param data the directory for generated files, or null for the default
@@ -27,8 +32,10 @@ public record ConnectorConfig(
         KnownNodes.Configured nodes,
         Map<String, String> secrets,
         List<String> domains,
+        List<InetAddress> listen,
         int componentPort,
         int clientPort,
+        @Nullable InetSocketAddress monitoring,
         boolean startTls,
         NodeConfig.Tls tls,
         Duration giveUpAfter,
@@ -50,13 +57,50 @@ public record ConnectorConfig(
                         NodeOptionsReader.addresses(options, PREFIX + "client-nodes", NodeOptionsReader.CLIENT_PORT)),
                 secrets(options),
                 options.list(PREFIX + "domains", "a list of domains, such as [\"example.com\"]", DomainName::of),
+                listen(options),
                 componentPort,
                 clientPort,
+                monitoring(options, List.of(componentPort, clientPort)),
                 options.flag(PREFIX + "starttls"),
                 options.keyAndCertificate(PREFIX + "tls."),
                 options.duration(PREFIX + "give-up-after", Duration.ofSeconds(10), Duration.ofHours(1)),
                 options.pathOrNull(PREFIX + "data"),
                 options.site());
+    }
+
+    private static List<InetAddress> listen(Options options) throws ConfigurationException {
+        String expected = "a list of IP addresses, such as [\"127.0.0.1\", \"172.17.0.1\"]";
+        List<InetAddress> addresses = options.list(PREFIX + "listen", expected, ConnectorConfig::address);
+        if (addresses.isEmpty()) {
+            throw options.invalid(PREFIX + "listen", expected);
+        }
+        // Java's wildcard socket serves both IP versions, and excludes other sockets on its port.
+        return addresses.stream()
+                .filter(InetAddress::isAnyLocalAddress)
+                .findFirst()
+                .map(List::of)
+                .orElse(addresses);
+    }
+
+    private static @Nullable InetSocketAddress monitoring(Options options, List<Integer> usedPorts)
+            throws ConfigurationException {
+        int port = options.portOr(PREFIX + "monitoring.port", 0);
+        if (usedPorts.contains(port)) {
+            throw options.invalid(PREFIX + "monitoring.port", "another port than component-port and client-port");
+        }
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(options.text(PREFIX + "monitoring.address"));
+        if (address == null) {
+            throw options.invalid(PREFIX + "monitoring.address", "an IP address, such as \"127.0.0.1\"");
+        }
+        return port == 0 ? null : new InetSocketAddress(address, port);
+    }
+
+    private static InetAddress address(String text) {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(text);
+        if (address == null) {
+            throw new IllegalArgumentException("not an IP address");
+        }
+        return address;
     }
 
     private static Map<String, String> secrets(Options options) throws ConfigurationException {
@@ -69,6 +113,13 @@ public record ConnectorConfig(
             byName.put(parts[0], parts[1]);
         }
         return Map.copyOf(byName);
+    }
+
+    /** Returns the secret of a component, or null if it may not connect. */
+    @Nullable
+    String secretOf(DomainJid component) {
+        String[] labels = component.domain().split("\\.", 2);
+        return labels.length == 2 ? secrets.get(labels[0]) : null;
     }
 
     /** Omits the secrets. */

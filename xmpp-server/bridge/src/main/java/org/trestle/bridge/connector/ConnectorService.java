@@ -1,19 +1,17 @@
 package org.trestle.bridge.connector;
 
-import io.netty.bootstrap.ServerBootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Promise;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +40,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.SystemTimers;
+import org.trestle.bridge.http.PlainHttpEndpoint;
 import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NettyNodeDialer;
@@ -54,12 +53,12 @@ import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.SelfSignedIdentityStore;
 import org.trestle.runtime.pki.TlsIdentityProvider;
 
-/** Assembles and runs the connector. */
+/** Assembles and runs the connector. Thread-safe; the streams are confined to one event loop. */
 public final class ConnectorService implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ConnectorService.class);
 
-    /** The local streams are not encrypted unless the program asks for it, so they must not leave the host. */
-    private static final String LISTEN_ADDRESS = "127.0.0.1";
+    /** The streams from one other host or container that have not tried to log in. */
+    private static final int MAX_PENDING_STREAMS_PER_ADDRESS = 32;
 
     /** The number of local streams. Jigasi opens one for each call. */
     private static final int MAX_STREAMS = 256;
@@ -67,29 +66,36 @@ public final class ConnectorService implements AutoCloseable {
     /** The size of the unacknowledged stanzas of all streams, of which each gets an equal share. */
     private static final int MAX_BACKLOG_BYTES = 16 << 20;
 
-    private static final WriteBufferWaterMark UNREAD_BYTES = new WriteBufferWaterMark(32 << 10, 64 << 10);
+    private static final String NODES_FILE = "connector-nodes";
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ConnectorConfig config;
-    private final @Nullable SSLContext tls;
+    private final Path data;
+    private final Executor blocking = BoundedExecutors.create("connector-resolver", 4, 256);
     private final EventLoopGroup group;
     private final EventLoop loop;
-    private final FailoverLink.Environment environment;
-    private final List<Channel> ports = new ArrayList<>();
+    private final KnownNodes nodes;
+    private final NettyNodeDialer dialer;
+    private final ListeningSockets sockets;
     private final Set<LocalStream> streams = new HashSet<>();
     private final Map<DomainJid, LocalComponentStream> components = new HashMap<>();
+    private final ChannelHandler componentPort = initializer(this::newComponentStream);
+    private final ChannelHandler clientPort = initializer(this::newClientStream);
+    private final ChannelHandler monitoringPort = new PlainHttpEndpoint(url -> status().respond(url.path()));
+    private volatile ConnectorConfig config;
+    private volatile @Nullable SSLContext tls;
+    private volatile boolean restartPending;
+    private volatile boolean reloadFailed;
 
     /** @param defaultData the directory for generated files, unless the configuration names one */
     public ConnectorService(ConnectorConfig config, Path defaultData) throws ConfigurationException {
         this.config = config;
-        Path data = Objects.requireNonNullElse(config.data(), defaultData);
+        data = Objects.requireNonNullElse(config.data(), defaultData);
         tls = config.startTls() ? tlsContext(config, data) : null;
-        Executor blocking = BoundedExecutors.create("connector-resolver", 4, 256);
-        KnownNodes nodes = NodeListFile.load(data.resolve("connector-nodes"), config.nodes(), blocking);
+        nodes = NodeListFile.load(data.resolve(NODES_FILE), config.nodes(), blocking);
         group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("connector"), NioIoHandler.newFactory());
         loop = group.next();
-        environment = new FailoverLink.Environment(
-                new SystemTimers(loop), new NettyNodeDialer(loop, blocking, nodes), nodes, config.giveUpAfter());
+        dialer = new NettyNodeDialer(loop, blocking, nodes);
+        sockets = new ListeningSockets(loop);
     }
 
     private static SSLContext tlsContext(ConnectorConfig config, Path data) throws ConfigurationException {
@@ -113,53 +119,121 @@ public final class ConnectorService implements AutoCloseable {
     }
 
     /** Opens the local ports. It blocks until they accept connections. */
-    public void start() throws ConfigurationException {
-        listen(
-                "component-port",
-                config.componentPort(),
-                () -> new LocalComponentStream(config, environment, components));
-        listen(
-                "client-port",
-                config.clientPort(),
-                () -> new LocalClientStream(environment, tls, config.componentPort()));
-        log.info(
-                "READY connector: components connect to {}:{}, and clients to {}:{}",
-                LISTEN_ADDRESS,
-                config.componentPort(),
-                LISTEN_ADDRESS,
-                config.clientPort());
-    }
-
-    private void listen(String option, int port, Supplier<LocalStream> factory) throws ConfigurationException {
-        ChannelFuture bound = new ServerBootstrap()
-                .group(loop)
-                .channel(NioServerSocketChannel.class)
-                .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNREAD_BYTES)
-                .childHandler(new ChannelInitializer<Channel>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        accept(channel, factory.get());
-                    }
-                })
-                .bind(new InetSocketAddress(LISTEN_ADDRESS, port))
-                .awaitUninterruptibly();
-        if (!bound.isSuccess()) {
+    public synchronized void start() throws ConfigurationException {
+        try {
+            log.info("READY connector: {}", listen(config));
+        } catch (ConfigurationException unavailable) {
             close();
-            throw new ConfigurationException("cannot listen on " + LISTEN_ADDRESS + ":" + port + ": "
-                    + FailureCauses.describe(bound.cause()) + "; stop the program that uses this port, or change"
-                    + " trestle.connector." + option);
+            throw unavailable;
         }
-        loop.execute(() -> ports.add(bound.channel()));
     }
 
-    private void accept(Channel channel, LocalStream stream) {
+    /**
+     * Applies a configuration, or fails without a change. It ends only the streams of components whose secret has changed or
+     * is gone. The other streams keep their timeout and their site.
+     */
+    public synchronized void reload(ConnectorConfig next) throws ConfigurationException {
+        ConnectorConfig previous = config;
+        if (!Objects.equals(next.data(), previous.data())) {
+            throw new ConfigurationException("trestle.connector.data has changed; undo that, or restart the connector");
+        }
+        SSLContext nextTls = next.startTls() ? tlsContext(next, data) : null;
+        KnownNodes nextNodes = NodeListFile.load(data.resolve(NODES_FILE), next.nodes(), blocking);
+        String addresses = listen(next);
+        Runnable apply = () -> {
+            config = next;
+            tls = nextTls;
+            if (!next.nodes().equals(previous.nodes())) {
+                nodes.replaceWith(nextNodes);
+            }
+            Map.copyOf(components).forEach((domain, stream) -> {
+                if (!Objects.equals(next.secretOf(domain), previous.secretOf(domain))) {
+                    stream.end(
+                            "not-authorized", "the connector's configuration no longer has this secret of " + domain);
+                }
+            });
+        };
+        loop.submit(apply).syncUninterruptibly();
+        log.info("reloaded the configuration: {}", addresses);
+    }
+
+    /** Sets the conditions of the process that the health check and the metrics show. */
+    public void report(boolean isRestartPending, boolean hasReloadFailed) {
+        restartPending = isRestartPending;
+        reloadFailed = hasReloadFailed;
+    }
+
+    private ConnectorStatus status() {
+        return new ConnectorStatus(
+                streams.stream()
+                        .flatMap(stream -> Stream.ofNullable(stream.status()))
+                        .toList(),
+                restartPending,
+                reloadFailed);
+    }
+
+    /** Listens as configured, and returns a description for the log. */
+    private String listen(ConnectorConfig wanted) throws ConfigurationException {
+        List<InetAddress> addresses = ListeningSockets.available(wanted.listen());
+        List<ListeningSockets.Port> ports = new ArrayList<>();
+        for (InetAddress address : addresses) {
+            ports.add(new ListeningSockets.Port(
+                    new InetSocketAddress(address, wanted.componentPort()),
+                    "trestle.connector.component-port or listen",
+                    componentPort));
+            ports.add(new ListeningSockets.Port(
+                    new InetSocketAddress(address, wanted.clientPort()),
+                    "trestle.connector.client-port or listen",
+                    clientPort));
+        }
+        InetSocketAddress monitoring = wanted.monitoring();
+        if (monitoring != null) {
+            ports.add(new ListeningSockets.Port(monitoring, "trestle.connector.monitoring", monitoringPort));
+        }
+        sockets.update(ports);
+        if (!addresses.stream().allMatch(InetAddress::isLoopbackAddress)) {
+            log.warn(
+                    "the connector accepts unencrypted streams beyond loopback; let only this host's containers reach its ports");
+        }
+        return "components connect to "
+                + NetUtil.toSocketAddressString(ports.get(0).address()) + ", and clients to "
+                + NetUtil.toSocketAddressString(ports.get(1).address());
+    }
+
+    private FailoverLink.Environment environment() {
+        return new FailoverLink.Environment(new SystemTimers(loop), dialer, nodes, config.giveUpAfter());
+    }
+
+    private LocalStream newComponentStream() {
+        return new LocalComponentStream(() -> config, environment(), components);
+    }
+
+    private LocalStream newClientStream() {
+        return new LocalClientStream(environment(), tls, config.componentPort());
+    }
+
+    private ChannelHandler initializer(Supplier<LocalStream> factory) {
+        return new ChannelInitializer<SocketChannel>() {
+            @Override
+            protected void initChannel(SocketChannel channel) {
+                accept(channel, factory.get());
+            }
+        };
+    }
+
+    private void accept(SocketChannel channel, LocalStream stream) {
+        InetAddress peer = channel.remoteAddress().getAddress();
         stream.limitBacklog(() -> MAX_BACKLOG_BYTES / Math.max(1, streams.size()));
         channel.pipeline().addLast(NettyNodeDialer.batchingFlushes(), stream);
         if (streams.size() >= MAX_STREAMS) {
             loop.execute(() -> stream.end(
                     "resource-constraint",
                     "the connector already serves " + MAX_STREAMS + " streams; run a second one on other ports"));
+        } else if (!peer.isLoopbackAddress()
+                && streams.stream().filter(each -> each.isPendingFrom(peer)).count()
+                        >= MAX_PENDING_STREAMS_PER_ADDRESS) {
+            loop.execute(() -> stream.end(
+                    "resource-constraint", "too many streams from this address have not logged in; close them first"));
         } else {
             streams.add(stream);
             stream.finished().thenRun(() -> streams.remove(stream));
@@ -168,10 +242,10 @@ public final class ConnectorService implements AutoCloseable {
 
     /** Ends the local streams, and blocks for a few seconds at most until the nodes have acknowledged their stanzas. */
     @Override
-    public void close() {
+    public synchronized void close() {
+        sockets.closeExcept(List.of());
         Promise<Boolean> finished = loop.newPromise();
         loop.execute(() -> {
-            ports.forEach(Channel::close);
             List<LocalStream> open = List.copyOf(streams);
             open.forEach(stream -> stream.end("system-shutdown", "the connector is stopping"));
             CompletableFuture.allOf(open.stream()

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.security.MessageDigest;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.bridge.link.ComponentLink;
 import org.trestle.bridge.link.FailoverLink;
@@ -17,7 +18,7 @@ import org.trestle.protocol.xml.Token;
 
 /** The stream of a local component (XEP-0114). Its handshake succeeds when the connector and a node have accepted the secret. */
 final class LocalComponentStream extends LocalStream {
-    private final ConnectorConfig config;
+    private final Supplier<ConnectorConfig> config;
     private final FailoverLink.Environment environment;
     private final Map<DomainJid, LocalComponentStream> byDomain;
     private StanzaReader reader = StanzaReader.ofComponent(null);
@@ -27,7 +28,7 @@ final class LocalComponentStream extends LocalStream {
 
     /** @param byDomain the authenticated streams of all components */
     LocalComponentStream(
-            ConnectorConfig config,
+            Supplier<ConnectorConfig> config,
             FailoverLink.Environment environment,
             Map<DomainJid, LocalComponentStream> byDomain) {
         super(Namespaces.COMPONENT);
@@ -46,7 +47,10 @@ final class LocalComponentStream extends LocalStream {
         // Like a node, accept a component that uses the client namespace. A client's header has a version.
         boolean asClient = tag.defaultNamespace().equals(Namespaces.CLIENT) && tag.attribute("version") == null;
         if (!asClient && !tag.defaultNamespace().equals(Namespaces.COMPONENT)) {
-            end("invalid-namespace", "this port is for components; clients use port " + config.clientPort());
+            end(
+                    "invalid-namespace",
+                    "this port is for components; clients use port "
+                            + config.get().clientPort());
             return;
         }
         domain = to;
@@ -66,8 +70,7 @@ final class LocalComponentStream extends LocalStream {
     }
 
     private void authenticate(DomainJid component, String digest) {
-        String[] labels = component.domain().split("\\.", 2);
-        String secret = labels.length == 2 ? config.secrets().get(labels[0]) : null;
+        String secret = config.get().secretOf(component);
         if (secret == null) {
             end(
                     "host-unknown",
@@ -86,7 +89,7 @@ final class LocalComponentStream extends LocalStream {
                 previous.end("conflict", "a newer connection of " + component + " has replaced this one");
             }
             start(new ComponentLink(
-                    environment, component, secret, !config.site().isEmpty(), this));
+                    environment, component, secret, !config.get().site().isEmpty(), this));
         }
     }
 

@@ -8,6 +8,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
@@ -82,6 +84,19 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
     /** Sets the size of the unacknowledged stanzas at which reading pauses, if that is below the link's own limit. */
     final void limitBacklog(IntSupplier bytes) {
         maxBacklogBytes = bytes;
+    }
+
+    /** Returns the state of the link, or null if the program has not tried to log in. */
+    final FailoverLink.@Nullable Status status() {
+        return link == null ? null : link.status();
+    }
+
+    /** Returns whether this is a stream from that address which has not tried to log in. */
+    final boolean isPendingFrom(InetAddress address) {
+        return link == null
+                && channel != null
+                && channel.remoteAddress() instanceof InetSocketAddress remote
+                && remote.getAddress().equals(address);
     }
 
     final Channel channel() {

@@ -86,6 +86,15 @@ public abstract class FailoverLink {
         default void failed(StreamFailure failure) {}
     }
 
+    /**
+     * The state of a link, for the operator.
+     *
+     * @param node the node to which the link sends, or null while it has none
+     * @param failovers how often the link has continued on another connection
+     */
+    public record Status(
+            String peer, @Nullable NodeAddress node, long backlogBytes, Duration backlogAge, int failovers) {}
+
     private enum State {
         OPEN,
         /** The link only waits until its stanzas are acknowledged, and leaves incoming ones to the cluster. */
@@ -121,6 +130,7 @@ public abstract class FailoverLink {
     private boolean ackRequested;
     private boolean paused;
     private int nextNode;
+    private int sendingConnections;
     private long requestCount;
     private long usableNanos;
 
@@ -184,8 +194,17 @@ public abstract class FailoverLink {
         return output.bytes();
     }
 
+    public final Status status() {
+        return new Status(
+                peerName,
+                sending == null ? null : sending.node(),
+                backlogBytes(),
+                backlogAge(),
+                Math.max(0, sendingConnections - 1));
+    }
+
     /** Returns the age of the oldest stanza that no node has acknowledged, or zero. */
-    public final Duration backlogAge() {
+    private Duration backlogAge() {
         return output.oldestAge(now());
     }
 
@@ -378,6 +397,7 @@ public abstract class FailoverLink {
     /** Resends the unacknowledged stanzas over this connection, and sends all later ones over it. */
     final void sendOver(NodeConnection connection, boolean hasRequestedAck) {
         sending = connection;
+        sendingConnections++;
         awaitingAcksNanos = now();
         ackRequested = hasRequestedAck;
         output.resend(connection::write);

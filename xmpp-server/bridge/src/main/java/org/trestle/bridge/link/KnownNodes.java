@@ -36,8 +36,8 @@ public final class KnownNodes {
         }
     }
 
-    private final Configured configured;
-    private final Consumer<NodeList> onChange;
+    private Configured configured;
+    private Consumer<NodeList> onChange;
 
     /** The node that has answered at each address. One node can have several addresses. */
     private final Map<NodeAddress, String> nodeIds = new HashMap<>();
@@ -54,6 +54,14 @@ public final class KnownNodes {
         this.configured = configured;
         this.learned = learned;
         this.onChange = onChange;
+    }
+
+    /** Continues with the nodes of a changed configuration. Open connections are not affected. */
+    public void replaceWith(KnownNodes reloaded) {
+        configured = reloaded.configured;
+        learned = reloaded.learned;
+        onChange = reloaded.onChange;
+        refreshedNanos = null;
     }
 
     /** Returns the addresses in order of preference. */

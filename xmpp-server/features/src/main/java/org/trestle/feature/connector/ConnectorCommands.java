@@ -90,7 +90,7 @@ public final class ConnectorCommands {
         return Confirmation.of(
                 written + path,
                 existed
-                        ? "a running connector keeps its old configuration until: systemctl restart trestle-connector"
+                        ? "a running connector keeps its old configuration until: systemctl reload trestle-connector"
                         : START);
     }
 

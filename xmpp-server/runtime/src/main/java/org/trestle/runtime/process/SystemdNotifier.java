@@ -1,6 +1,7 @@
 package org.trestle.runtime.process;
 
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,21 +27,30 @@ public final class SystemdNotifier {
     }
 
     public static void ready() {
+        send("--ready", SystemdNotifier::warn);
+    }
+
+    /** Sets the line that "systemctl status" shows. */
+    public static void status(String text) {
+        send("--status=" + text, reason -> log.warn("cannot report the status to systemd: {}", reason));
+    }
+
+    private static void send(String argument, Consumer<String> onFailure) {
         if (System.getenv("NOTIFY_SOCKET") == null) {
             return;
         }
         try {
-            new ProcessBuilder("systemd-notify", "--ready")
+            new ProcessBuilder("systemd-notify", argument)
                     .inheritIO()
                     .start()
                     .onExit()
                     .thenAccept(ended -> {
                         if (ended.exitValue() != 0) {
-                            warn("systemd-notify exited with status " + ended.exitValue());
+                            onFailure.accept("systemd-notify exited with status " + ended.exitValue());
                         }
                     });
         } catch (IOException missing) {
-            warn(String.valueOf(missing.getMessage()));
+            onFailure.accept(String.valueOf(missing.getMessage()));
         }
     }
 

@@ -20,7 +20,7 @@ public record BuildInfo(String version, @Nullable String commit) {
     private static final BuildInfo DEVELOPMENT = new BuildInfo("development", null);
 
     /** The running build. It is read once, because an upgrade replaces the file before it restarts the process. */
-    public static final BuildInfo CURRENT = running();
+    public static final BuildInfo CURRENT = installed();
 
     /** Reads the record in a distribution's {@code lib} directory. Without one, the version is "development". */
     public static BuildInfo read(Path lib) {
@@ -34,7 +34,8 @@ public record BuildInfo(String version, @Nullable String commit) {
         return new BuildInfo(recorded.getProperty("version", DEVELOPMENT.version), commit.isEmpty() ? null : commit);
     }
 
-    private static BuildInfo running() {
+    /** Reads the build that is installed now. After an upgrade without a restart, it differs from {@link #CURRENT}. */
+    public static BuildInfo installed() {
         try {
             Path jar = Path.of(BuildInfo.class
                     .getProtectionDomain()

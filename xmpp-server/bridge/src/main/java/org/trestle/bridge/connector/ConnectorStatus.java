@@ -1,0 +1,103 @@
+package org.trestle.bridge.connector;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.function.ToDoubleFunction;
+import org.trestle.bridge.http.PlainHttpEndpoint;
+import org.trestle.bridge.link.FailoverLink;
+import org.trestle.protocol.json.Json;
+import org.trestle.runtime.shell.BuildInfo;
+
+/**
+ * The state of the connector, as a health check and as metrics.
+ *
+ * @param restartPending whether another build than the running one is installed
+ * @param reloadFailed whether the last reload was refused, so that the file differs from the running configuration
+ */
+record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, boolean reloadFailed) {
+    private static final String METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+    PlainHttpEndpoint.Response respond(String path) {
+        return switch (path) {
+            case "/health" -> health();
+            case "/metrics" -> new PlainHttpEndpoint.Response(HttpResponseStatus.OK, METRICS_TYPE, metrics());
+            default ->
+                new PlainHttpEndpoint.Response(
+                        HttpResponseStatus.NOT_FOUND, "text/plain", "the connector serves /health and /metrics\n");
+        };
+    }
+
+    private PlainHttpEndpoint.Response health() {
+        boolean healthy = links.stream().allMatch(link -> link.node() != null);
+        String body = Json.text(Json.of(
+                "status",
+                links.isEmpty() ? "idle" : healthy ? "connected" : "disconnected",
+                "version",
+                BuildInfo.CURRENT.version(),
+                "restartPending",
+                restartPending,
+                "reloadFailed",
+                reloadFailed,
+                "streams",
+                links.stream()
+                        .map(link -> Json.of("peer", link.peer(), "node", Objects.toString(link.node(), "")))
+                        .toList()));
+        return new PlainHttpEndpoint.Response(
+                healthy ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
+                PlainHttpEndpoint.JSON,
+                body + "\n");
+    }
+
+    private String metrics() {
+        return gauge("restart_pending", "1 if another version than the running one is installed.", restartPending)
+                + gauge("reload_failed", "1 if the last reload was refused.", reloadFailed)
+                + byPeer("streams", "Local streams.", link -> 1, Double::sum)
+                + byPeer(
+                        "streams_disconnected",
+                        "Local streams that no node serves.",
+                        link -> link.node() == null ? 1 : 0,
+                        Double::sum)
+                + byPeer(
+                        "backlog_bytes",
+                        "The size of the unacknowledged stanzas.",
+                        FailoverLink.Status::backlogBytes,
+                        Double::sum)
+                + byPeer(
+                        "backlog_age_seconds",
+                        "The age of the oldest unacknowledged stanza.",
+                        link -> link.backlogAge().toMillis() / 1000.0,
+                        Double::max)
+                + byPeer(
+                        "failovers",
+                        "How often the open streams have changed their connection.",
+                        FailoverLink.Status::failovers,
+                        Double::sum);
+    }
+
+    private static String header(String name, String help) {
+        return "# HELP connector_" + name + " " + help + "\n# TYPE connector_" + name + " gauge\n";
+    }
+
+    private static String gauge(String name, String help, boolean value) {
+        return header(name, help) + "connector_" + name + (value ? " 1\n" : " 0\n");
+    }
+
+    /** Returns one series per peer. Several streams can use one account. */
+    private String byPeer(
+            String name, String help, ToDoubleFunction<FailoverLink.Status> value, BinaryOperator<Double> merge) {
+        Map<String, Double> values = new TreeMap<>();
+        links.forEach(link -> values.merge(link.peer(), value.applyAsDouble(link), merge));
+        StringBuilder text = new StringBuilder(header(name, help));
+        values.forEach(
+                (peer, total) -> text.append("connector_" + name + "{peer=" + quote(peer) + "} " + total + "\n"));
+        return text.toString();
+    }
+
+    private static String quote(String label) {
+        return '"' + label.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + '"';
+    }
+}

@@ -1,0 +1,201 @@
+package org.trestle.bridge.connector;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.bridge.link.StreamFailure;
+import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.runtime.config.ConfigFile;
+import org.trestle.runtime.config.ConfigurationException;
+
+/** Runs a connector between real sockets. The test plays the program and the node. */
+final class ConnectorServiceTest {
+    private static final int TIMEOUT_MILLIS = 60_000;
+    private static final String HEADER =
+            "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' ";
+
+    @TempDir
+    Path directory;
+
+    private final List<Closeable> sockets = new ArrayList<>();
+    private ServerSocket node;
+    private String ports;
+    private int componentPort;
+    private int monitoringPort;
+    private ConnectorService connector;
+
+    private record Bridge(Socket program, Socket atNode) {
+        void assertConnected() throws IOException {
+            write(atNode, "<message from='bob@example.com' to='cb1.example.com' id='alive'/>");
+            readUntil(program, "alive");
+        }
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        node = listen();
+        try (ServerSocket component = listen();
+                ServerSocket client = listen();
+                ServerSocket monitoring = listen()) {
+            componentPort = component.getLocalPort();
+            monitoringPort = monitoring.getLocalPort();
+            ports = "component-port = %d, client-port = %d, monitoring.port = %d"
+                    .formatted(componentPort, client.getLocalPort(), monitoringPort);
+        }
+        connector = new ConnectorService(config(""), directory);
+        connector.start();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (Closeable socket : sockets) {
+            socket.close();
+        }
+        connector.close();
+    }
+
+    private ServerSocket listen() throws IOException {
+        ServerSocket socket = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+        socket.setSoTimeout(TIMEOUT_MILLIS);
+        sockets.add(socket);
+        return socket;
+    }
+
+    private ConnectorConfig config(String options) throws IOException, ConfigurationException {
+        String text =
+                "trestle.connector { starttls = false, secrets = [\"cb1=secret\"], nodes = [\"127.0.0.1:%d\"], %s\n%s }"
+                        .formatted(node.getLocalPort(), ports, options);
+        return ConnectorConfig.read(ConfigFile.read(Files.writeString(directory.resolve("connector.conf"), text)));
+    }
+
+    private static void write(Socket socket, String text) throws IOException {
+        socket.getOutputStream().write(text.getBytes(UTF_8));
+    }
+
+    private static MatchResult readUntil(Socket socket, String pattern) throws IOException {
+        socket.setSoTimeout(TIMEOUT_MILLIS);
+        StringBuilder text = new StringBuilder();
+        Matcher matcher = Pattern.compile(pattern).matcher(text);
+        while (!matcher.reset().find()) {
+            int next = socket.getInputStream().read();
+            assertTrue(next >= 0, text::toString);
+            text.append((char) next);
+        }
+        return matcher;
+    }
+
+    private Socket handshake(String host, String name) throws IOException {
+        Socket program = new Socket(host, componentPort);
+        sockets.add(program);
+        write(program, HEADER + "to='" + name + ".example.com'>");
+        String id = readUntil(program, " id='(.*)'").group(1);
+        write(program, "<handshake>" + ConnectorProtocol.handshake(id, "secret") + "</handshake>");
+        return program;
+    }
+
+    private Socket acceptAtNode() throws IOException {
+        Socket atNode = node.accept();
+        // The final stream error ends the link, so that the connector does not wait for acknowledgements when it stops.
+        sockets.add(0, () -> {
+            if (!atNode.isClosed()) {
+                write(atNode, new StreamFailure("host-gone", "").xml());
+            }
+        });
+        sockets.add(atNode);
+        return atNode;
+    }
+
+    private Bridge connect(String host, String name) throws IOException {
+        Bridge bridge = new Bridge(handshake(host, name), acceptAtNode());
+        write(bridge.atNode(), HEADER + "id='1'><handshake/>");
+        readUntil(bridge.program(), "<handshake/>");
+        return bridge;
+    }
+
+    private void assertServes(String path, String... parts) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", monitoringPort)) {
+            write(socket, "GET " + path + " HTTP/1.1\r\n\r\n");
+            String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            assertTrue(Stream.of(parts).allMatch(response::contains), response);
+        }
+    }
+
+    @Test
+    void aReloadDisconnectsOnlyTheComponentWhoseSecretIsGone() throws Exception {
+        Bridge first = connect("127.0.0.1", "cb1");
+        readUntil(handshake("127.0.0.1", "cb2"), "host-unknown");
+        connector.reload(config("secrets += \"cb2=secret\", listen = [\"127.0.0.2\"]"));
+        Bridge second = connect("127.0.0.2", "cb2");
+        assertThrows(ConnectException.class, () -> handshake("127.0.0.1", "cb2"));
+
+        connector.reload(config(""));
+        readUntil(second.program(), "not-authorized");
+        first.assertConnected();
+    }
+
+    @Test
+    void aReloadChangesTheNodes() throws Exception {
+        node = listen();
+        connector.reload(config(""));
+        connect("127.0.0.1", "cb1").assertConnected();
+    }
+
+    @Test
+    void aReloadWithAnUnavailablePortChangesNothing() throws Exception {
+        ConnectorConfig next = config("secrets = [], component-port = " + node.getLocalPort());
+        assertThrows(ConfigurationException.class, () -> connector.reload(next));
+        connect("127.0.0.1", "cb1").assertConnected();
+    }
+
+    @Test
+    void invalidOptionsAreNamed() {
+        for (String option : List.of(
+                "listen = []",
+                "listen = [docker0]",
+                "monitoring.address = here",
+                "monitoring.port = " + componentPort,
+                "cluster-ca = abc")) {
+            String message = String.valueOf(assertThrows(ConfigurationException.class, () -> config(option))
+                    .getMessage());
+            assertTrue(message.contains("trestle.connector." + option.substring(0, option.indexOf(' '))), message);
+        }
+    }
+
+    @Test
+    void theHealthCheckAndTheMetricsFollowAFailover() throws Exception {
+        assertServes("/health", "200 OK", "\"idle\"");
+        Bridge bridge = connect("127.0.0.1", "cb1");
+        assertServes("/health", "200 OK", "\"connected\"", "127.0.0.1:" + node.getLocalPort());
+
+        bridge.atNode().close();
+        Socket next = acceptAtNode();
+        assertServes("/health", "503 Service", "\"disconnected\"");
+        write(next, HEADER + "id='2'><handshake/>");
+        new Bridge(bridge.program(), next).assertConnected();
+        connector.report(true, false);
+        assertServes(
+                "/metrics",
+                "\nconnector_failovers{peer=\"cb1.example.com\"} 1.0\n",
+                "\nconnector_streams_disconnected{peer=\"cb1.example.com\"} 0.0\n",
+                "\nconnector_restart_pending 1\n");
+    }
+}
