@@ -129,6 +129,31 @@ final class FederationDoubleFailureTest {
     }
 
     @Test
+    void aFormerStandbyThatWasLostLeavesTheLinkToItsSuccessor() throws Exception {
+        start(3);
+        TestCluster.Node former = a.cluster.node(standbyOf(0, 0));
+        TestCluster.Node successor = a.cluster.node(bystander);
+        a.cluster.settle();
+        a.cluster.node(0).dropsFrames = frame ->
+                FrameType.of(frame) == FrameType.FEDERATION && frame.getByte(frame.readerIndex() + 1) == DROP_FRAME;
+        a.cluster.declareLost(former);
+        awaitCondition("the owner has another standby", () -> standbyOf(0, 0) == bystander);
+        sendAndAwaitAcknowledgement();
+        former.startNewEpoch();
+        AtomicInteger polls = new AtomicInteger();
+        successor.answers.computeIfPresent(
+                "federation-takeover",
+                (subject, handler) ->
+                        request -> handler.apply(request).whenComplete((reply, failure) -> polls.incrementAndGet()));
+
+        a.cluster.log().lag(successor.id, true);
+        a.lose(0);
+        awaitCondition("the former standby has asked for the link", () -> polls.get() > 0);
+        a.cluster.log().lag(successor.id, false);
+        expectAllOnceAndInOrder();
+    }
+
+    @Test
     void theOwnerAndItsStandbyAreLostTogether() throws Exception {
         start(5);
         sendAndAwaitAcknowledgement();

@@ -313,6 +313,9 @@ final class DomainLink {
 
     /** Starts the failover of this link if the lost node was its owner. */
     void nodeLost(NodeId node) {
+        if (node.equals(services.cluster.self())) {
+            replica.ownEpochEnded();
+        }
         if (sender == null) {
             ownership.nodeLost(node);
         }

@@ -82,7 +82,7 @@ final class LinkOwnership {
     }
 
     private Rank rank() {
-        return replica.rank(node());
+        return replica.rankInPoll(node());
     }
 
     /** Starts the failover of the link if the lost node was its owner. */
@@ -112,7 +112,7 @@ final class LinkOwnership {
     }
 
     void claimWithOwnersReplica() {
-        if (rank() == Rank.CURRENT_OWNER) {
+        if (replica.rank(node()) == Rank.CURRENT_OWNER) {
             claim();
         }
     }

@@ -46,6 +46,7 @@ final class LinkReplica {
 
     private @Nullable Copy complete;
     private @Nullable Copy arriving;
+    private boolean mayBeOutdated;
     private int missingStanzas;
     private long expiryNanos;
 
@@ -59,6 +60,17 @@ final class LinkReplica {
             return Rank.NO_REPLICA;
         }
         return complete.source().equals(owner) ? Rank.CURRENT_OWNER : Rank.PREVIOUS_OWNER;
+    }
+
+    /** Records that this node was declared lost. The owner may have continued with another standby meanwhile. */
+    void ownEpochEnded() {
+        mayBeOutdated = true;
+    }
+
+    /** Returns the rank with which this node competes against other nodes' replicas. */
+    Rank rankInPoll(@Nullable NodeId owner) {
+        Rank rank = rank(owner);
+        return mayBeOutdated && rank == Rank.CURRENT_OWNER ? Rank.PREVIOUS_OWNER : rank;
     }
 
     /** Applies a replication frame. The caller has already read the link's key from {@code in}. */
@@ -126,6 +138,7 @@ final class LinkReplica {
             arriving = null;
             dropQueues();
             complete = next;
+            mayBeOutdated = false;
             fromLog.removeWhile(each -> !next.queue().isAheadInLog(each));
         }
     }

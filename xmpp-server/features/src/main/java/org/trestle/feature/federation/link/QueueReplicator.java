@@ -63,7 +63,7 @@ final class QueueReplicator {
         for (NodeId node : List.copyOf(replicas)) {
             if (!services.standby.nodes().contains(node)) {
                 replicas.remove(node);
-                services.cluster.bus().send(node, FederationFrameType.DROP.about(key));
+                services.cluster.bus().sendOrQueue(node, FederationFrameType.DROP.about(key));
             }
         }
     }
