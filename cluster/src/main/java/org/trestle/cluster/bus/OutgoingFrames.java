@@ -65,8 +65,6 @@ final class OutgoingFrames {
      */
     private final Deque<Sent> acked = new ArrayDeque<>();
 
-    private long ackedBytes;
-
     private final Deque<Urgent> urgent = new ArrayDeque<>();
 
     private long acknowledged;
@@ -162,9 +160,7 @@ final class OutgoingFrames {
         }
         for (long i = 0; i < fresh; i++) {
             Sent sent = unacknowledged.remove();
-            int length = sent.frame().readableBytes();
-            bytes -= length;
-            ackedBytes += length;
+            bytes -= sent.frame().readableBytes();
             acked.add(sent);
         }
         acknowledged = count;
@@ -214,10 +210,7 @@ final class OutgoingFrames {
      * {@code open} is true if the link is writable.
      */
     void check(boolean open, long now) {
-        while (!acked.isEmpty()
-                && (ackedBytes > MAX_UNACKNOWLEDGED_BYTES
-                        || budget.isScarce()
-                        || now - acked.element().at > MAX_RETENTION_NANOS)) {
+        while (!acked.isEmpty() && (budget.isScarce() || now - acked.element().at > MAX_RETENTION_NANOS)) {
             forgetOldest();
         }
         if (!open || unacknowledged.isEmpty()) {
@@ -237,7 +230,6 @@ final class OutgoingFrames {
 
     private void forgetOldest() {
         ByteBuf frame = acked.remove().frame;
-        ackedBytes -= frame.readableBytes();
         budget.release(frame);
         frame.release();
     }
@@ -248,7 +240,6 @@ final class OutgoingFrames {
 
         acked.forEach(sent -> all.add(sent.asAcked()));
         all.addAll(unacknowledged);
-        ackedBytes = 0;
         acked.clear();
         unacknowledged.clear();
         bytes = 0;
