@@ -31,6 +31,7 @@ import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
  * Implements XEP-0160. Messages for an account without an available resource are stored in the replicated state, within
@@ -84,8 +85,12 @@ public final class OfflineFeature implements Feature {
     public void install(FeatureContext context) {
         FeatureServices services = context.services();
         MeterRegistry registry = services.registry();
-        OfflineStore store =
-                new OfflineStore(services.cluster().tables(), limits, services.accounts()::isTemporary, registry);
+        OfflineStore store = new OfflineStore(
+                services.cluster().tables(),
+                limits,
+                services.accounts()::isTemporary,
+                account -> isLoggingIn(services, account),
+                registry);
         OfflineDelivery delivery = new OfflineDelivery(context, store);
         context.disco("msgoffline", IqHandlerScope.SERVER);
         context.undeliverable(
@@ -253,5 +258,10 @@ public final class OfflineFeature implements Feature {
     private String generateId(FeatureServices services) {
         return services.cluster().self() + "." + services.timers().now().toEpochMilli() + "."
                 + numbers.incrementAndGet();
+    }
+
+    private static boolean isLoggingIn(FeatureServices services, String account) {
+        return services.cluster().directory().bindings(account).stream()
+                .anyMatch(session -> !SessionAvailabilityCodec.isAvailable(session));
     }
 }

@@ -94,12 +94,19 @@ public final class OfflineStore {
     private final Map<String, Long> temporaryBytesByPayer = new ConcurrentHashMap<>();
 
     private final Predicate<String> isGuest;
+    private final Predicate<String> isLoggingIn;
     private final Counter stored;
     private final Counter refused;
     private final Counter temporaryRefusals;
 
-    OfflineStore(Tables tables, OfflineLimits limits, Predicate<String> isGuest, MeterRegistry registry) {
+    OfflineStore(
+            Tables tables,
+            OfflineLimits limits,
+            Predicate<String> isGuest,
+            Predicate<String> isLoggingIn,
+            MeterRegistry registry) {
         this.isGuest = isGuest;
+        this.isLoggingIn = isLoggingIn;
         this.tables = tables;
         this.limits = limits;
         this.stored = registry.counter("xmpp.offline.stored");
@@ -289,7 +296,10 @@ public final class OfflineStore {
         long allInFlight = inFlightBytes.addAndGet(bytes);
         List<Row> rows = new ArrayList<>(tables.rows(TABLE, quota.account() + '/'));
         rows.removeIf(row -> OfflineMessage.isRestricted(row.value()) != quota.restricted());
-        int maxMessages = quota.restricted() ? OfflineLimits.RESTRICTED_MESSAGES : limits.messages();
+        // Messages pass through this store between a binding and its initial presence, which a failover delays.
+        int maxMessages = quota.restricted() && !isLoggingIn.test(quota.account())
+                ? OfflineLimits.RESTRICTED_MESSAGES
+                : limits.messages();
         int maxBytes = quota.restricted() ? OfflineLimits.RESTRICTED_BYTES : limits.bytes();
         long kept = 0;
         for (Row row : rows) {

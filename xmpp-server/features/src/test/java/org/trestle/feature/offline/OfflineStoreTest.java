@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,8 @@ final class OfflineStoreTest {
 
     private OfflineStore store(int ofAccount, int ofAll, int inFlight) {
         OfflineLimits limits = new OfflineLimits(100, ofAccount, ofAll, inFlight);
-        OfflineStore store = new OfflineStore(new LocalTables(), limits, account -> false, meters);
+        OfflineStore store = new OfflineStore(
+                new LocalTables(), limits, account -> false, "logging-in@trestle.test"::equals, meters);
         store.watch(account -> {});
         return store;
     }
@@ -78,5 +80,21 @@ final class OfflineStoreTest {
     void tooManyPendingWritesIsATemporaryError() {
         Throwable busy = refusal(add(store(100 * SIZE, 100 * SIZE, SIZE / 2), "bob", 1));
         assertEquals(ClusterUnavailableException.class, busy.getClass());
+    }
+
+    @Test
+    void aRecipientThatIsLoggingInGetsABurstFromAStranger() {
+        OfflineStore store = store(1 << 20, 1 << 24, 1 << 20);
+        for (String name : List.of("absent", "logging-in")) {
+            BareJid account = BareJid.of(name + "@trestle.test");
+            Message message = Message.of(Message.Type.CHAT, BareJid.of("stranger@remote.test"), account);
+            for (int i = 0; i < 100; i++) {
+                store.add(account, "id" + i, new OfflineMessage(message, Instant.EPOCH, false, true, true, null), null);
+            }
+        }
+        assertEquals(
+                OfflineLimits.RESTRICTED_MESSAGES,
+                store.of("absent@trestle.test").size());
+        assertEquals(100, store.of("logging-in@trestle.test").size());
     }
 }
