@@ -40,6 +40,7 @@ import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /**
  * A client or component of a {@link TestCluster}. The stanzas that it receives are queued in order until the test
@@ -69,6 +70,9 @@ public final class Peer extends PeerInbox {
     volatile boolean readsSlowly;
 
     public volatile boolean usesConnector;
+
+    /** What a component announces in its handshake if it is behind a connector. */
+    volatile @Nullable ConnectorHandshake connectorHandshake;
 
     private boolean open = true;
     private boolean abandoned;
@@ -147,7 +151,10 @@ public final class Peer extends PeerInbox {
         String digest = TestCluster.digest(streamId, secret);
         Connection stream = new Connection();
         return CompletableFuture.supplyAsync(
-                        () -> node.core.components().handshake(stream, jid.domain(), streamId, digest, null), loop)
+                        () -> node.core
+                                .components()
+                                .handshake(stream, jid.domain(), streamId, digest, connectorHandshake),
+                        loop)
                 .thenCompose(stage -> stage)
                 .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }

@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -14,6 +16,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
@@ -39,6 +42,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private final PendingSocketWriteQueue unwritten = new PendingSocketWriteQueue(memory());
     private final DuplicateFilter duplicateFilter = new DuplicateFilter();
     private final ComponentStanzaAckCounter sequence;
+    private final ConnectorMessageCommitter messages =
+            new ConnectorMessageCommitter(context().timers(), this::isOpen);
     private final SenderStanzaSequencer order =
             new SenderStanzaSequencer(context().router().paths(), loop(), SenderStanzaSequencer.Scope.RECIPIENT);
 
@@ -216,8 +221,15 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     }
 
     @Override
-    public boolean isNew(String sender, int number) {
-        return duplicateFilter.isNew(sender, number);
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        return connector != null && ConnectorMessageCommitter.isNumbered(change)
+                ? messages.commit(() -> super.commit(tables, change))
+                : super.commit(tables, change);
+    }
+
+    @Override
+    public Arrival recordArrival(String sender, int number) {
+        return duplicateFilter.record(sender, number);
     }
 
     @Override

@@ -19,6 +19,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Outbox.Delivery;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
@@ -342,7 +343,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     }
 
     @Override
-    public final CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
         if (isSuperseded()) {
             return CompletableFuture.failedFuture(
                     new ClusterUnavailableException("this node no longer serves the stream; nothing was written"));
@@ -356,9 +357,9 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         return willResend();
     }
 
-    /** Records a sender's sequence number and returns false if the stanza is a duplicate. Runs on the endpoint's event loop. */
-    public boolean isNew(String sender, int sequenceNumber) {
-        return true;
+    /** Records a sender's sequence number, for duplicate detection. Runs on the endpoint's event loop. */
+    public Arrival recordArrival(String sender, int sequenceNumber) {
+        return Arrival.IN_ORDER;
     }
 
     @Override

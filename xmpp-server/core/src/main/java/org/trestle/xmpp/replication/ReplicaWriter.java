@@ -6,11 +6,13 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointMemoryAccounting;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -27,7 +29,7 @@ import org.trestle.xmpp.sm.UnacknowledgedQueue;
  * standby has acknowledged it. It also owns the session's duplicate filter. Confined to the session's event loop.
  */
 final class ReplicaWriter implements StreamManagementReplication {
-    /** The number of senders to which the duplicate filter is trimmed while the node is short of memory. */
+    /** The number of senders to which a user's duplicate filter is trimmed while the node is short of memory. */
     private static final int SENDERS_UNDER_PRESSURE = 64;
 
     private enum Mode {
@@ -162,7 +164,9 @@ final class ReplicaWriter implements StreamManagementReplication {
                 && !memory.isTooLargeToReplicate()) {
             start();
         }
-        if (duplicateFilter != null && session.admission().isUnderPressure()) {
+        if (duplicateFilter != null
+                && session.priority() != Priority.RESERVED
+                && session.admission().isUnderPressure()) {
             duplicateFilter.trim(SENDERS_UNDER_PRESSURE);
         }
     }
@@ -184,14 +188,14 @@ final class ReplicaWriter implements StreamManagementReplication {
     // The following methods detect stanzas that a sender resends after a failover.
 
     @Override
-    public boolean isNew(String sequenceId, int sequenceNumber) {
+    public Arrival recordArrival(String sequenceId, int sequenceNumber) {
         if (mode == Mode.AWAITING_REPLICA) {
-            return true;
+            return Arrival.IN_ORDER;
         }
         if (duplicateFilter == null) {
             duplicateFilter = new DuplicateFilter();
         }
-        return duplicateFilter.isNew(sequenceId, sequenceNumber);
+        return duplicateFilter.record(sequenceId, sequenceNumber);
     }
 
     @Override
@@ -386,8 +390,12 @@ final class ReplicaWriter implements StreamManagementReplication {
             lastIndexInEntry = replica.indexInEntry();
         }
         for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(removeBuffered())) {
-            if (each.sequenceNumber() == 0 || isNew(each.sender(), each.sequenceNumber())) {
-                stream.unacknowledged().add(each.sent());
+            UnacknowledgedQueue.SentStanza sent = each.sent();
+            Arrival arrival =
+                    each.sequenceNumber() == 0 ? Arrival.IN_ORDER : recordArrival(each.sender(), each.sequenceNumber());
+            Stanza admitted = replicator.router().admit(session, arrival, sent.stanza(), sent.copy(), sent.origin());
+            if (admitted != null) {
+                stream.unacknowledged().add(sent.with(admitted));
             }
         }
     }

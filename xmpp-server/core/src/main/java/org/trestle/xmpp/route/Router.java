@@ -145,12 +145,23 @@ public final class Router implements StanzaRouter {
                     public void ended(String session, RecipientSelectionMode recipient, Envelope envelope) {
                         delivery.endpointEnded(session, recipient, envelope);
                     }
+
+                    @Override
+                    public void overflowed(RecipientSelectionMode recipient, Envelope envelope) {
+                        if (recipient == RecipientSelectionMode.EACH
+                                && envelope.stanza() instanceof Message
+                                && envelope.recipient() instanceof FullJid) {
+                            meters.dropped(StanzaDropReason.COPY); // A carbon copy has no sender to tell.
+                        } else {
+                            bounces.bounce(envelope, StanzaBouncer.QUEUE_FULL);
+                        }
+                    }
                 });
+        UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
         delivery = new StanzaDispatcher(
-                dependencies, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
+                dependencies, failoverBuffer, link, presenceTracker, bounces, undelivered, meters, this::dispatch);
         carbons = new CarbonRouting(directory, hooks, delivery);
         presenceTracker.setUnavailableSender(this::sendUnavailable);
-        UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
         components = new ComponentRouter(dependencies, link, delivery, bounces, meters);
         returnedStanzas = new ReturnedStanzaHandler(
                 directory,

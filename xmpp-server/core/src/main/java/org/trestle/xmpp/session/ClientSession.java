@@ -17,6 +17,7 @@ import org.trestle.xmpp.endpoint.CsiQueue;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Outbox.Delivery;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
@@ -36,6 +37,8 @@ import org.trestle.xmpp.stream.XmppStream;
 public final class ClientSession extends Endpoint implements UserSession {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
+    private static final SessionAttribute<Boolean> HAS_REPLACED = SessionAttribute.flag("has-replaced");
+
     private final FullJid jid;
     private volatile ConferenceUrlParameters query;
     private final Sessions sessions;
@@ -49,6 +52,7 @@ public final class ClientSession extends Endpoint implements UserSession {
     private @Nullable RebindOrderGuard rebindGuard;
     private @Nullable PacedOutput pacedOutput;
     private int pings;
+    private boolean discardsWaitingStanzas;
 
     ClientSession(String id, FullJid jid, XmppStream stream, Phase phase, Sessions sessions) {
         super(id, sessions.priorityOf(jid), stream, sessions.context());
@@ -156,7 +160,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     public void handle(Stanza stanza) {
-        if ((order.deferredPosition() != null && willResend()) || wasRefused()) {
+        if ((order.deferredPosition() != null && (discardsWaitingStanzas || willResend())) || wasRefused()) {
             return;
         }
         if (stanza instanceof Presence sent) {
@@ -168,7 +172,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     /** Returns whether the stanza being handled is resent, and an error for it has been sent to the client already. */
     private boolean wasRefused() {
-        return manager.inbound().hasRecentlyMigrated()
+        return manager.inbound().hasMigrated()
                 && manager.replication().hasReceived(StanzaOrigin.refusalOf(id()), sequenceNumber());
     }
 
@@ -253,15 +257,33 @@ public final class ClientSession extends Endpoint implements UserSession {
         return attributes;
     }
 
-    // The following methods preserve stanza order when this session replaces one with the same full JID on another
-    // node.
+    // The following methods preserve stanza order when this session replaces one with the same full JID.
 
     /**
-     * Starts to detect reordered stanzas, because this session replaces one with the same full JID on another node.
-     * Must be called before anything is delivered to this session.
+     * Starts to detect reordered stanzas, because this session replaces one with the same full JID. Must be called before
+     * anything is delivered to this session.
+     *
+     * @param mayBeForwarded whether the previous session's stanzas may take a detour through another node
      */
-    public void guardOrderAfterRebind() {
-        rebindGuard = new RebindOrderGuard(context().nanos());
+    public void guardOrderAfterRebind(boolean mayBeForwarded) {
+        attributes.put(HAS_REPLACED, true);
+        rebindGuard = mayBeForwarded ? new RebindOrderGuard(context().nanos()) : null;
+    }
+
+    /** Returns whether senders may resend stanzas to this session that they first sent to its predecessor. */
+    public boolean hasReplacedAnother() {
+        return get(HAS_REPLACED);
+    }
+
+    /**
+     * Ends the session because a new one has its full JID. Its waiting stanzas would arrive behind those of the new
+     * session, so they are discarded if the client knows that they are unacknowledged (XEP-0198 4). Thread-safe.
+     */
+    void closeAsReplaced(StreamError error) {
+        onLoop(() -> {
+            discardsWaitingStanzas = !isClosed() && manager.isEnabled();
+            end(error);
+        });
     }
 
     /** Returns the guard while stanzas may be in flight to the replaced session, or else null. Runs on the event loop. */
@@ -272,8 +294,8 @@ public final class ClientSession extends Endpoint implements UserSession {
     // The following methods support replication and migration between nodes.
 
     @Override
-    public boolean isNew(String sender, int number) {
-        return manager.replication().isNew(sender, number);
+    public Arrival recordArrival(String sender, int number) {
+        return manager.replication().recordArrival(sender, number);
     }
 
     @Override
@@ -331,8 +353,8 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     @Override
-    public boolean hasRecentlyMigrated() {
-        return manager.inbound().hasRecentlyMigrated();
+    public boolean hasMigrated() {
+        return manager.inbound().hasMigrated();
     }
 
     @Override

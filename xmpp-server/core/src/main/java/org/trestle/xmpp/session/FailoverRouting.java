@@ -7,6 +7,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /** The routing operations for sessions that end, fail over or move between nodes. The route package implements it. */
 public interface FailoverRouting {
@@ -57,6 +59,20 @@ public interface FailoverRouting {
      * @param at when it was sent to the session
      * @param position the directory's log index at that time; sessions bound later cannot have received it
      * @param session the ID of the ended session
+     * @param origin lets the next recipient recognize another copy of the stanza
      */
-    void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session);
+    void rerouteUnacknowledged(
+            Stanza stanza, boolean copy, Instant at, long position, String session, StanzaOrigin origin);
+
+    /** Reroutes a stanza whose sequence number is not known. */
+    default void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session) {
+        rerouteUnacknowledged(stanza, copy, at, position, session, StanzaOrigin.none());
+    }
+
+    /**
+     * Decides about a stanza that was buffered until its session had been restored. Returns what the client gets, or null
+     * if the stanza was dropped or returned to its sender.
+     */
+    @Nullable
+    Stanza admit(ClientSession session, Arrival arrival, Stanza stanza, boolean copy, StanzaOrigin origin);
 }

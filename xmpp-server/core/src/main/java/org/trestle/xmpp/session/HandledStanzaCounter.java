@@ -20,10 +20,10 @@ public interface HandledStanzaCounter {
     void deferAckUntil(CompletionStage<?> written);
 
     /**
-     * Returns whether the session has recently migrated here, so that its client may resend stanzas that the previous node has
+     * Returns whether the session has migrated here, so that its client may resend stanzas that the previous node has
      * already handled.
      */
-    boolean hasRecentlyMigrated();
+    boolean hasMigrated();
 
     /**
      * Returns whether the client's room message with this sequence number was committed to the Raft log before the

@@ -14,7 +14,8 @@ import org.trestle.xmpp.endpoint.EndpointContext;
  * Preserves stanza order (RFC 6120 10.1) for a new session that has replaced one with the same full JID on another
  * node. Stanzas in flight to the previous session are forwarded here, and may arrive after later stanzas that the same
  * sender has sent directly. Such overtaken stanzas must not be delivered. The guard is active for a limited time and a
- * limited number of senders. Confined to the session's event loop.
+ * limited number of senders. The duplicate filter has no such limits, but covers only numbered stanzas on the bus.
+ * Confined to the session's event loop.
  */
 public final class RebindOrderGuard {
     /** The number of senders that are tracked. Reordering is not detected for further senders. */
@@ -25,9 +26,6 @@ public final class RebindOrderGuard {
 
     /** The lowest hop count seen from each sender. */
     private final Map<Jid, Integer> minHopsBySender = new HashMap<>();
-
-    /** The highest sequence number seen for each sequence ID. */
-    private final Map<String, Integer> highestNumbers = new HashMap<>();
 
     /** The senders of the messages that have arrived from the log. */
     private final Set<Jid> logSenders = new HashSet<>();
@@ -62,21 +60,6 @@ public final class RebindOrderGuard {
         }
         if (shortest == null ? minHopsBySender.size() < MAX_SENDERS : path < shortest) {
             minHopsBySender.put(from, path);
-        }
-        return false;
-    }
-
-    /**
-     * Returns whether a stanza with a higher sequence number has already arrived. Hop counts miss that if the sender has
-     * moved too, and itself resends a stanza that was in flight to the previous session.
-     */
-    public boolean isResentLate(String sequenceId, int number) {
-        Integer highest = highestNumbers.get(sequenceId);
-        if (highest != null && number - highest < 0) {
-            return true;
-        }
-        if (highest != null || highestNumbers.size() < MAX_SENDERS) {
-            highestNumbers.put(sequenceId, number);
         }
         return false;
     }

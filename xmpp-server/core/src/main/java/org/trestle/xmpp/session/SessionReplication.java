@@ -1,6 +1,7 @@
 package org.trestle.xmpp.session;
 
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 
 /**
@@ -9,8 +10,8 @@ import org.trestle.xmpp.endpoint.duplicate.LogPosition;
  * loop.
  */
 public interface SessionReplication {
-    /** Records a sender's sequence number and returns false if the stanza is a duplicate. */
-    boolean isNew(String sequenceId, int sequenceNumber);
+    /** Records a sender's sequence number, for duplicate detection. */
+    Arrival recordArrival(String sequenceId, int sequenceNumber);
 
     /** Records that the session has received all stanzas derived from the Raft log up to this position. */
     void advanceLogPosition(LogPosition position);
@@ -31,6 +32,6 @@ public interface SessionReplication {
     /** Returns the heap that duplicate detection holds, in bytes. */
     long footprint();
 
-    /** Returns whether {@link #isNew} is known to have recorded this sequence number. */
+    /** Returns whether {@link #recordArrival} is known to have recorded this sequence number. */
     boolean hasReceived(String sequenceId, int sequenceNumber);
 }

@@ -199,7 +199,7 @@ public final class Sessions implements AutoCloseable {
             // A new session has replaced this one. An infrastructure client, such as the Jitsi focus, gets the stream
             // error reset instead of conflict. Such a client may still be running although it did not answer a ping,
             // and it would not reconnect after a conflict.
-            session.close(StreamError.of(
+            session.closeAsReplaced(StreamError.of(
                     features.isInfrastructure(session.address().bareJid())
                             ? StreamError.Condition.RESET
                             : StreamError.Condition.CONFLICT,

@@ -52,8 +52,8 @@ public interface UserSession extends ConnectedPeer {
     /** Returns whether this node has stopped serving the session, which was suspended or has moved. Thread-safe. */
     boolean isSuperseded();
 
-    /** Returns whether the session has recently moved here, so that its client may resend stanzas that were already handled. */
-    boolean hasRecentlyMigrated();
+    /** Returns whether the session has moved here, so that its client may resend stanzas that were already handled. */
+    boolean hasMigrated();
 
     /** Returns whether the client's room message with this sequence number was committed before the session moved here. */
     boolean wasCommitted(int sequenceNumber);

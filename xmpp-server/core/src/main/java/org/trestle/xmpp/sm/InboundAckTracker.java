@@ -38,9 +38,6 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      */
     private static final int MAX_RESENT_STANZAS = 1 << 20;
 
-    /** How long after a migration the client may still be resending unacknowledged stanzas. */
-    private static final Duration RESEND_WINDOW = Duration.ofSeconds(30);
-
     /** The session whose stanzas are tracked. As an executor, it runs tasks on the session's event loop. */
     interface Host extends Executor {
         /** Queues a task behind those that the event loop has now. */
@@ -104,7 +101,6 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     private int committed;
 
     private boolean migrated;
-    private long resendWindowStartNanos;
 
     InboundAckTracker(Host host) {
         this.host = host;
@@ -291,7 +287,6 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      */
     public void restore(int before, int count, int lastCommitted) {
         migrated = true;
-        restartResendWindow();
         committed = lastCommitted;
         uncounted = before;
         received = before + count;
@@ -299,17 +294,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         safe = count;
     }
 
-    /**
-     * Restarts the period in which resent stanzas are expected. Called when the client resumes a session that this node
-     * had adopted earlier without a connection.
-     */
-    void restartResendWindow() {
-        resendWindowStartNanos = host.nanos();
-    }
-
     @Override
-    public boolean hasRecentlyMigrated() {
-        return migrated && host.nanos() - resendWindowStartNanos < RESEND_WINDOW.toNanos();
+    public boolean hasMigrated() {
+        return migrated;
     }
 
     public int committed() {

@@ -14,6 +14,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.SequencePosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
@@ -146,9 +147,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     @Override
     public boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
         if (mode == Mode.DISABLED) {
-            return writeUncounted(stanza, copy);
+            return writeUncounted(stanza, copy, origin);
         }
-        UnacknowledgedQueue.SentStanza sent = sentNow(stanza, copy);
+        UnacknowledgedQueue.SentStanza sent = sentNow(stanza, copy, origin);
         if (mode == Mode.RESTORING) {
             replication.bufferUntilRestored(sent, origin);
             return true;
@@ -176,18 +177,18 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         return true;
     }
 
-    private UnacknowledgedQueue.SentStanza sentNow(Stanza stanza, boolean copy) {
+    private UnacknowledgedQueue.SentStanza sentNow(Stanza stanza, boolean copy, StanzaOrigin origin) {
         return new UnacknowledgedQueue.SentStanza(
-                stanza, copy, context.timers().now(), shared.position().getAsLong());
+                stanza, copy, context.timers().now(), shared.position().getAsLong(), SequencePosition.of(origin));
     }
 
-    private boolean writeUncounted(Stanza stanza, boolean copy) {
+    private boolean writeUncounted(Stanza stanza, boolean copy, StanzaOrigin origin) {
         boolean isAccepted = session.stream().send(stanza);
         if (isAccepted && isBinding()) {
             if (awaitingBinding == null) {
                 awaitingBinding = new ArrayList<>();
             }
-            awaitingBinding.add(sentNow(stanza, copy));
+            awaitingBinding.add(sentNow(stanza, copy, origin));
         }
         return isAccepted;
     }
@@ -387,9 +388,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         if (session.isSuperseded()) {
             return new ResumeResult.NotNow();
         }
-        if (session.stream() instanceof DisconnectedPlaceholderStream) {
-            inbound.restartResendWindow();
-        }
         if (session.isClosed() || !isResumable()) {
             return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, handled());
         }
@@ -463,7 +461,8 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private void reroute(List<UnacknowledgedQueue.SentStanza> left) {
         for (UnacknowledgedQueue.SentStanza sent : left) {
             shared.failover()
-                    .rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session.id());
+                    .rerouteUnacknowledged(
+                            sent.stanza(), sent.copy(), sent.at(), sent.position(), session.id(), sent.origin());
         }
     }
 

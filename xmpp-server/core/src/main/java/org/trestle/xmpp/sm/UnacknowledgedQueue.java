@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /**
  * The outbound stanzas that a client has not acknowledged (XEP-0198 4), oldest first. Its entries are plain values and
@@ -23,8 +24,17 @@ public final class UnacknowledgedQueue {
      * @param copy whether other recipients also got the stanza
      * @param at when the stanza was first sent
      * @param position the Raft log index that this node's session directory had reached at that time
+     * @param origin the sender's sequence number, which only the node that has queued the stanza knows
      */
-    public record SentStanza(Stanza stanza, boolean copy, Instant at, long position) {
+    public record SentStanza(Stanza stanza, boolean copy, Instant at, long position, StanzaOrigin origin) {
+        public SentStanza(Stanza stanza, boolean copy, Instant at, long position) {
+            this(stanza, copy, at, position, StanzaOrigin.none());
+        }
+
+        public SentStanza with(Stanza other) {
+            return new SentStanza(other, copy, at, position, origin);
+        }
+
         /**
          * Creates the queue entry for a stanza that results from a Raft log entry, such as a room message. The standby
          * node uses this for stanzas that it has computed itself, and that the session's node had not reported as sent

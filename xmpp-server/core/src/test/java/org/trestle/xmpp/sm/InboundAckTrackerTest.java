@@ -247,17 +247,15 @@ final class InboundAckTrackerTest {
 
     @Test
     void aMigratedSessionRecognizesResentRoomMessages() {
-        assertFalse(tracker.hasRecentlyMigrated());
+        assertFalse(tracker.hasMigrated());
         tracker.restore(0, 5, 7);
-        assertTrue(tracker.hasRecentlyMigrated());
+        assertTrue(tracker.hasMigrated());
         assertTrue(tracker.wasCommitted(7));
         assertFalse(tracker.wasCommitted(8));
         assertFalse(tracker.wasCommitted(0));
 
-        host.nanos += Duration.ofSeconds(30).toNanos();
-        assertFalse(tracker.hasRecentlyMigrated());
-        tracker.restartResendWindow();
-        assertTrue(tracker.hasRecentlyMigrated());
+        host.nanos += Duration.ofHours(1).toNanos(); // A long backlog or a rate limit may delay the resent stanzas.
+        assertTrue(tracker.hasMigrated());
     }
 
     @Test

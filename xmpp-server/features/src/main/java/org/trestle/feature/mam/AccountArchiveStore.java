@@ -166,7 +166,7 @@ final class AccountArchiveStore implements AutoCloseable {
             return false;
         }
         return sender instanceof UserSession session
-                ? session.hasRecentlyMigrated() && hasArchived(sender, number)
+                ? session.hasMigrated() && hasArchived(sender, number)
                 : sender.mayBeResending()
                         && ArchiveDeduplicationTable.containsOnStream(tables, sender.sequenceId(), number);
     }

@@ -427,7 +427,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         if (accepted) {
             delivered.increment();
             if (origin.sequenceNumber() != 0) {
-                replication.isNew(origin.sequenceId(), origin.sequenceNumber());
+                replication.recordArrival(origin.sequenceId(), origin.sequenceNumber());
             }
         }
         return accepted;

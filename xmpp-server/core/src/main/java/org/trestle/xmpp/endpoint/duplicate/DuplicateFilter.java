@@ -17,10 +17,12 @@ import org.trestle.protocol.stanza.StanzaCodec;
  */
 public final class DuplicateFilter {
     /** The number of senders that are tracked. The least recently used one is evicted. */
-    static final int MAX_SENDERS = 1_000;
+    static final int MAX_SENDERS = 10_000;
 
-    /** The heap that all senders' numbers may take before the older ones are forgotten. */
+    /** The heap that all senders' numbers may take, beyond each sender's allowance, before the older ones are forgotten. */
     static final int MAX_NUMBER_BYTES = 512 << 10;
+
+    private static final int ALLOWANCE_BYTES = 2 * ReceivedNumbers.MIN_BLOCKS * Long.BYTES;
 
     /** The heap that one sender takes besides its numbers: its name, the map entry and the object headers. */
     private static final int SENDER_BYTES = 160;
@@ -37,6 +39,20 @@ public final class DuplicateFilter {
     private final Map<String, ReceivedNumbers> bySender = new LinkedHashMap<>(4, 0.75f, true);
     private long numberBytes;
 
+    /** Records a sequence number. Errors come from different recipients, so they are never late. */
+    public Arrival record(String sender, int number) {
+        ReceivedNumbers numbers = bySender.get(sender);
+        boolean isLate = numbers != null && number - numbers.highest() < 0 && !StanzaOrigin.isOfRefusal(sender);
+        boolean isForgotten = isLate && hasForgotten(sender, number);
+        if (!isNew(sender, number)) {
+            return Arrival.DUPLICATE;
+        }
+        if (isForgotten) {
+            return Arrival.UNKNOWN;
+        }
+        return isLate ? Arrival.LATE : Arrival.IN_ORDER;
+    }
+
     /** Records a sequence number, and returns false if it is known to be a duplicate. */
     public boolean isNew(String sender, int number) {
         ReceivedNumbers numbers = bySender.get(sender);
@@ -49,7 +65,7 @@ public final class DuplicateFilter {
         numberBytes -= numbers.footprint();
         boolean isNew = numbers.add(number);
         numberBytes += numbers.footprint();
-        if (numberBytes > MAX_NUMBER_BYTES) {
+        if (numberBytes > MAX_NUMBER_BYTES + (long) bySender.size() * ALLOWANCE_BYTES) {
             shrink();
         }
         return isNew;
@@ -84,9 +100,10 @@ public final class DuplicateFilter {
         evictBeyond(MAX_SENDERS);
     }
 
-    private void evictBeyond(int senders) {
-        Iterator<ReceivedNumbers> oldestFirst = bySender.values().iterator();
+    /** Forgets all but the most recently used senders. */
+    public void evictBeyond(int senders) {
         while (bySender.size() > senders) {
+            Iterator<ReceivedNumbers> oldestFirst = bySender.values().iterator();
             numberBytes -= oldestFirst.next().footprint();
             oldestFirst.remove();
         }

@@ -48,6 +48,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope);
 
         void ended(String session, RecipientSelectionMode recipient, Envelope envelope);
+
+        /** Refuses a stanza that does not fit. On any other route, it would overtake the buffered ones. */
+        void overflowed(RecipientSelectionMode recipient, Envelope envelope);
     }
 
     private record BufferedStanza(RecipientSelectionMode recipient, Envelope envelope, RoutingCharge charge) {}
@@ -111,8 +114,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     }
 
     /**
-     * Buffers a stanza for a session that is failing over. Returns false if the buffer is full or the session is not
-     * failing over. If it is not, any stanzas that were buffered for it earlier are delivered first, to preserve the
+     * Buffers a stanza for a session that is failing over, or refuses it if the buffer is full. Returns false if the
+     * session is not failing over. In that case, any stanzas that were buffered for it earlier are delivered first, to preserve the
      * order.
      *
      * @param mayBeArriving whether the stanza was routed to this node although the session is not registered here. The
@@ -156,7 +159,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                 ? null
                 : envelope.tryCharge(memory, queue.bytes, MAX_SESSION_BYTES);
         if (charge == null) {
-            return false;
+            listener.overflowed(recipient, envelope);
+            return true;
         }
         loopBuffer.bytes += size;
         queue.bytes += size;

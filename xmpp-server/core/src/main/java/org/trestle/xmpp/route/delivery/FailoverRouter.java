@@ -8,8 +8,11 @@ import java.util.function.BiFunction;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
@@ -91,15 +94,28 @@ public final class FailoverRouter implements FailoverRouting {
     }
 
     @Override
-    public void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session) {
-        if (!(stanza instanceof Message message)) {
-            undelivered.bounceOrDrop(stanza);
+    public @Nullable Stanza admit(
+            ClientSession session, Arrival arrival, Stanza stanza, boolean copy, StanzaOrigin origin) {
+        return undelivered.admit(session, arrival, copy, routedAgain(stanza, origin));
+    }
+
+    /** The hop count of 1 marks a message as already routed, so that it gets no second stanza ID and no carbon copies. */
+    private static Envelope routedAgain(Stanza stanza, StanzaOrigin origin) {
+        return new Envelope(stanza, null, 1, origin.sequenceId(), origin.sequenceNumber());
+    }
+
+    @Override
+    public void rerouteUnacknowledged(
+            Stanza stanza, boolean copy, Instant at, long position, String session, StanzaOrigin origin) {
+        if (stanza instanceof Iq iq && !iq.isRequest() && origin.sequenceNumber() != 0) {
+            // Another peer's answer goes to the session that holds the JID now, as it would if it were still in flight.
+            rerouter.reroute(routedAgain(stanza, origin), session);
+        } else if (!(stanza instanceof Message message)) {
+            undelivered.bounceOrDrop(routedAgain(stanza, origin));
         } else if (undelivered.isDeliveredToOtherResource(message, copy, position, session)) {
             meters.dropped(StanzaDropReason.ELSEWHERE);
         } else {
-            // The hop count of 1 marks the message as already routed. It got its stanza ID and its carbon copies the
-            // first time, and must not get them again.
-            rerouter.reroute(new Envelope(UndeliveredStanzaPolicy.withDelayStamp(message, at), null, 1), session);
+            rerouter.reroute(routedAgain(UndeliveredStanzaPolicy.withDelayStamp(message, at), origin), session);
         }
     }
 }

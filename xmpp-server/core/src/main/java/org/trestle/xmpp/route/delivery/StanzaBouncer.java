@@ -36,6 +36,9 @@ public final class StanzaBouncer {
     static final StanzaError RECIPIENT_MOVED = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this stanza was in flight; try again");
 
+    static final StanzaError TOO_LATE = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE,
+            "too many later stanzas have arrived to recognize a duplicate; " + UNKNOWN_OUTCOME);
     static final StanzaError OVERTAKEN = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
             "the recipient moved while this stanza was in flight and has already received later "
@@ -92,7 +95,7 @@ public final class StanzaBouncer {
      * Returns whether the stanza may be answered with an error. Among presence stanzas, only available presence and the
      * subscription types (RFC 6121 3) are bounced. No sender waits for an error to unavailable presence.
      */
-    private static boolean mayBounce(Stanza stanza) {
+    static boolean mayBounce(Stanza stanza) {
         return !(stanza instanceof Presence presence)
                 || presence.type() == Presence.Type.AVAILABLE
                 || isSubscription(presence.type());

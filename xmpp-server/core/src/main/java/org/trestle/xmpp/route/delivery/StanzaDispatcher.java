@@ -19,6 +19,7 @@ import org.trestle.xmpp.endpoint.OutboundQueueLimiter;
 import org.trestle.xmpp.endpoint.Outbox;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -47,6 +48,7 @@ public final class StanzaDispatcher {
     private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
     private final StanzaBouncer bounces;
+    private final UndeliveredStanzaPolicy undelivered;
     private final RouteMeters meters;
     private final JidPriorityClassifier priorities;
     private final Rerouter reroute;
@@ -57,6 +59,7 @@ public final class StanzaDispatcher {
             RoutingFrameSender link,
             PresenceTracker presenceTracker,
             StanzaBouncer bounces,
+            UndeliveredStanzaPolicy undelivered,
             RouteMeters meters,
             Rerouter reroute) {
         this.self = dependencies.cluster()::self;
@@ -67,6 +70,7 @@ public final class StanzaDispatcher {
         this.link = link;
         this.presenceTracker = presenceTracker;
         this.bounces = bounces;
+        this.undelivered = undelivered;
         this.meters = meters;
         this.priorities = dependencies.priorities();
         this.reroute = reroute;
@@ -215,21 +219,32 @@ public final class StanzaDispatcher {
     }
 
     private void deliver(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
-        Stanza stanza = envelope.stanza();
         // This comes first, so that a duplicate is not refused, and the duplicate of a refused stanza is not delivered.
-        if (envelope.sequenceNumber() != 0 && !endpoint.isNew(envelope.session(), envelope.sequenceNumber())) {
-            meters.dropped(StanzaDropReason.TWICE);
+        Arrival arrival = envelope.sequenceNumber() == 0
+                ? Arrival.IN_ORDER
+                : endpoint.recordArrival(envelope.session(), envelope.sequenceNumber());
+        Stanza stanza = undelivered.admit(endpoint, arrival, recipient == RecipientSelectionMode.EACH, envelope);
+        if (stanza == null) {
             skipped(endpoint, envelope);
             return;
         }
         RebindOrderGuard guard = endpoint instanceof ClientSession session ? session.rebindGuard() : null;
-        // The previous session may have received a numbered message, so it gets a delay stamp instead of being refused.
-        boolean mayArriveLate = stanza instanceof Message && envelope.sequenceNumber() != 0 && envelope.hops() > 1;
-        if (guard != null && guard.isOvertaken(stanza, envelope.hops()) && !mayArriveLate) {
+        boolean isOvertaken = guard != null && guard.isOvertaken(stanza, envelope.hops());
+        if (guard == null) {
+            deliverInOrder(endpoint, stanza, recipient, envelope);
+        } else if (stanza instanceof Message message && envelope.sequenceNumber() != 0 && envelope.hops() > 1) {
+            // The previous session may have received this message, and a later one from the log may have overtaken it.
+            deliverInOrder(
+                    endpoint, UndeliveredStanzaPolicy.withDelayStamp(message, endpoint.since()), recipient, envelope);
+        } else if (envelope.sequenceNumber() == 0 ? isOvertaken : isBehindLog(guard, envelope)) {
             overtaken(recipient, envelope);
-            return;
+        } else {
+            deliverInOrder(endpoint, stanza, recipient, envelope);
         }
-        deliverInOrder(endpoint, guard, recipient, envelope);
+    }
+
+    private static boolean isBehindLog(RebindOrderGuard guard, Envelope envelope) {
+        return envelope.stanza() instanceof Iq iq && iq.isRequest() && guard.mayBeBehindLog(iq, envelope.hops());
     }
 
     /** Drops or bounces a stanza that a later one of the same sender has overtaken. */
@@ -241,23 +256,8 @@ public final class StanzaDispatcher {
         }
     }
 
-    private void deliverInOrder(
-            Endpoint endpoint, @Nullable RebindOrderGuard guard, RecipientSelectionMode recipient, Envelope envelope) {
-        Stanza stanza = envelope.stanza();
+    private void deliverInOrder(Endpoint endpoint, Stanza stanza, RecipientSelectionMode recipient, Envelope envelope) {
         Presence presence = stanza instanceof Presence given ? given : null;
-        if (envelope.sequenceNumber() != 0 && endpoint instanceof ClientSession session && guard != null) {
-            // Treat a late stanza as if this node had rerouted it from the previous session. A message that the
-            // previous session's node has forwarded may be behind a later one from the log.
-            boolean isLate = guard.isResentLate(envelope.session(), envelope.sequenceNumber());
-            if (stanza instanceof Message message && (isLate || envelope.hops() > 1)) {
-                stanza = UndeliveredStanzaPolicy.withDelayStamp(message, session.since());
-            } else if (stanza instanceof Iq iq
-                    && iq.isRequest()
-                    && (isLate || guard.mayBeBehindLog(iq, envelope.hops()))) {
-                overtaken(recipient, envelope);
-                return;
-            }
-        }
         if (presence != null
                 && presence.type() == Presence.Type.AVAILABLE
                 && presenceTracker.refuses(presence, envelope, endpoint)) {

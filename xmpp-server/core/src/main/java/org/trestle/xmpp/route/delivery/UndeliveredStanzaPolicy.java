@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.protocol.jid.FullJid;
@@ -15,11 +16,15 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.protocol.xml.XmlWriter;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.duplicate.Arrival;
+import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
-/** The rules for stanzas that a session had not acknowledged when it ended (XEP-0198 5). */
+/** The rules for stanzas that a session had not acknowledged when it ended (XEP-0198 5), and for those that arrive too late. */
 public final class UndeliveredStanzaPolicy {
     private static final String DELAY = "urn:xmpp:delay";
 
@@ -33,10 +38,38 @@ public final class UndeliveredStanzaPolicy {
         this.meters = meters;
     }
 
+    /**
+     * Returns what a recipient gets of a stanza that its duplicate filter has recorded, or null if the stanza was dropped
+     * or returned. A late stanza for a session that has replaced another was sent to that one, and follows its rules.
+     */
+    @Nullable
+    Stanza admit(Endpoint recipient, Arrival arrival, boolean copy, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
+        if (arrival == Arrival.DUPLICATE) {
+            meters.dropped(StanzaDropReason.TWICE);
+            return null;
+        }
+        if (arrival == Arrival.IN_ORDER || stanza.isError() || (stanza instanceof Iq iq && !iq.isRequest())) {
+            return stanza;
+        }
+        if (arrival == Arrival.UNKNOWN && !copy && !envelope.isRedelivery() && StanzaBouncer.mayBounce(stanza)) {
+            bounces.bounce(envelope, StanzaBouncer.TOO_LATE);
+            return null;
+        }
+        if (!(recipient instanceof ClientSession session && session.hasReplacedAnother())) {
+            return stanza;
+        }
+        if (stanza instanceof Message message) {
+            return withDelayStamp(message, session.since());
+        }
+        bounceOrDrop(envelope);
+        return null;
+    }
+
     /** Bounces an IQ request, and drops presence, which was meant only for the ended session. */
-    void bounceOrDrop(Stanza stanza) {
-        if (stanza instanceof Iq) {
-            bounces.bounce(stanza, StanzaBouncer.SESSION_ENDED);
+    void bounceOrDrop(Envelope envelope) {
+        if (envelope.stanza() instanceof Iq) {
+            bounces.bounce(envelope, StanzaBouncer.SESSION_ENDED);
         } else {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         }

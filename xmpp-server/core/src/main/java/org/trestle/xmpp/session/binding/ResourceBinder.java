@@ -174,8 +174,8 @@ final class ResourceBinder {
         }
         String id = DeviceNames.sessionId(cluster.self() + "." + names.of(8), jid, claim.stream.credential());
         ClientSession session = sessions.create(id, jid, claim.stream, SessionLifecycle.Phase.BINDING);
-        if (previous != null && (previous.waiting() || !previous.node().equals(cluster.self()))) {
-            session.guardOrderAfterRebind();
+        if (previous != null) {
+            session.guardOrderAfterRebind(previous.waiting() || !previous.node().equals(cluster.self()));
         }
         sessions.register(session);
         CompletionStage<Optional<Binding>> bound = claim.policy == ConflictPolicy.REPLACE

@@ -17,6 +17,9 @@ import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
  * thread-safe.
  */
 final class OutboundQueue {
+    /** The filter is not charged to a budget, and there may be many links. */
+    private static final int MAX_SENDERS = 1_000;
+
     private final StanzaBuffer stanzas;
     private final RemotePresenceRecipients presences;
     private DuplicateFilter filter = new DuplicateFilter();
@@ -47,6 +50,7 @@ final class OutboundQueue {
      */
     boolean record(QueuedStanza stanza) {
         if (!stanza.isFromLog()) {
+            filter.evictBeyond(MAX_SENDERS);
             String original = stanza.originalSequenceId();
             if (original != null) {
                 if (filter.contains(original, stanza.number())) {

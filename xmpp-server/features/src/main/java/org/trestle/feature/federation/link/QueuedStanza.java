@@ -33,7 +33,7 @@ record QueuedStanza(
 
     /**
      * Returns this stanza for a new owner that has no replica of its queue. That owner may have seen much later numbers of
-     * the stanza's sequence, and would drop it as too old, so it gets a sequence of its own that names the original one.
+     * the stanza's sequence, and release 1.1 would drop it as too old, so it gets a sequence of its own that names the original one.
      *
      * @param round tells this resending of a queue apart from others
      */

@@ -6,7 +6,7 @@ import org.trestle.base.budget.Principal;
 import org.trestle.protocol.stanza.Stanza;
 
 /**
- * Assigns the sequence numbers by which a link's owner detects duplicates. The owner drops a stanza whose number is far
+ * Assigns the sequence numbers by which a link's owner detects duplicates. An owner of release 1.1 drops a stanza whose number is far
  * below the highest one of the same sequence. Stanzas that can overtake each other on their way into the link's queue
  * must therefore belong to different sequences. Not thread-safe.
  */

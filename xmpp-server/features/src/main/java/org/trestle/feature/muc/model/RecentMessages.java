@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
  */
 final class RecentMessages {
     /**
-     * The number of recent messages per session that are remembered for duplicate detection. It is larger than the
-     * number of unacknowledged stanzas that a client may resend.
+     * The number of recent messages per session that are remembered for duplicate detection. Older numbers count as
+     * seen, because a session's messages are committed in order.
      */
     private static final int WINDOW_MESSAGES = 128;
 
@@ -61,12 +61,11 @@ final class RecentMessages {
 
     private final Ring numbers = new Ring();
     private final Ring hashes = new Ring();
-    /**
-     * How many of the session's next messages must still be checked for duplicates. Duplicates occur only after the
-     * session has moved to another node, so each move restarts this countdown. Used only on the thread that applies the
-     * log.
-     */
-    private int remainingChecks;
+    /** Duplicates occur only after the session has moved to another node. Used only on the thread that applies the log. */
+    private boolean hasMoved;
+
+    /** How many more messages are compared by their hashes. That must end, because a client may repeat an ID and a text. */
+    private final AtomicInteger remainingHashChecks = new AtomicInteger(2 * WINDOW_MESSAGES);
 
     private volatile int presenceNumber;
 
@@ -80,16 +79,17 @@ final class RecentMessages {
      * the previous node may still commit the same messages.
      */
     void sessionMoved() {
-        remainingChecks = 2 * WINDOW_MESSAGES;
+        hasMoved = true;
+        remainingHashChecks.set(2 * WINDOW_MESSAGES);
     }
 
     /** Records the next message in log order. Returns false if it is a duplicate. */
     boolean isNew(int number, String id, byte[] content) {
-        if (remainingChecks > 0) {
+        if (hasMoved) {
             if (contains(number, id, content)) {
                 return false;
             }
-            remainingChecks--;
+            remainingHashChecks.updateAndGet(checks -> Math.max(0, checks - 1));
         }
         if (number != 0) {
             numbers.add(number);
@@ -120,7 +120,8 @@ final class RecentMessages {
      * release, which stores no numbers.
      */
     boolean contains(int number, String id, byte[] content) {
-        return (number != 0 && contains(number)) || (!hashes.isEmpty() && hashes.contains(hash(id, content)));
+        return (number != 0 && contains(number))
+                || (!hashes.isEmpty() && remainingHashChecks.get() > 0 && hashes.contains(hash(id, content)));
     }
 
     /**

@@ -31,6 +31,7 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 
@@ -146,6 +147,10 @@ final class RoomMessageHandler {
                 ArchiveDeduplicationTable.requireNew(
                         change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);
             }
+        } else if (ConnectorSessions.isSession(session)) {
+            // Two nodes may commit a connector's message at once, and must agree on whether it was refused.
+            ArchiveDeduplicationTable.requireNew(
+                    change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);
         }
         if (belongsInHistory(message.content())) {
             store.publishMessage(change, live, entry, origin);

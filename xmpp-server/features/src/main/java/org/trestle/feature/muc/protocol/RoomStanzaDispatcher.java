@@ -272,13 +272,13 @@ public final class RoomStanzaDispatcher {
         return ConnectorSessions.isSession(sender.sessionId());
     }
 
-    private static boolean hasRecentlyMigrated(ConnectedPeer sender) {
-        return sender instanceof UserSession session && session.hasRecentlyMigrated();
+    private static boolean hasMigrated(ConnectedPeer sender) {
+        return sender instanceof UserSession session && session.hasMigrated();
     }
 
     /** Returns whether the sender's previous node has already committed the presence with this sequence number. */
     private boolean isResentPresence(BareJid room, ConnectedPeer sender, int number) {
-        return (hasRecentlyMigrated(sender) || isConnector(sender))
+        return (hasMigrated(sender) || isConnector(sender))
                 && (store.at(room).isPresenceCommitted(sender.sessionId(), number)
                         || store.departures().covers(sender.sessionId(), room, number));
     }
@@ -391,7 +391,7 @@ public final class RoomStanzaDispatcher {
     private Commit groupchat(Message message, BareJid room, ConnectedPeer sender) {
         // After a session has been resumed on this node, a resent message may already have been committed through the
         // previous node.
-        boolean mayBeDuplicate = sender.mayBeResending() || hasRecentlyMigrated(sender);
+        boolean mayBeDuplicate = sender.mayBeResending() || hasMigrated(sender);
         // Read the sequence number now, because it is available only while this stanza is being routed.
         int number = sender.sequenceNumber();
         if (sender instanceof UserSession session && session.wasCommitted(number)) {

@@ -31,4 +31,13 @@ final class RecentMessagesTest {
         assertFalse(lately.isNew(7, "a", WORDS));
         assertTrue(lately.isNew(0, "b", WORDS));
     }
+
+    @Test
+    void aCopyIsRecognizedAfterAnyNumberOfLaterMessages() {
+        lately.sessionMoved();
+        for (int number = 1; number <= 1_000; number++) {
+            assertTrue(lately.isNew(number, "", WORDS));
+        }
+        assertFalse(lately.isNew(1, "", WORDS));
+    }
 }

@@ -1,0 +1,223 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.trestle.protocol.connector.StanzaPosition;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
+
+/** Tests stanzas that arrive late or twice, because their sender resends them or their recipient logs in again. */
+final class ResentStanzaTest extends ArchiveFixture {
+    private static final String RESOURCE = BOB + "/b";
+    private static final String ROOM = "room@conference.trestle.test";
+
+    private static void send(Peer from, String to, String body) {
+        chat(from, to, "<body>" + body + "</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
+    }
+
+    private static Iq iq(Iq.Type type, String id) {
+        return Iq.of(
+                type,
+                null,
+                Jid.of(RESOURCE),
+                id,
+                Element.of("act", "urn:example").build());
+    }
+
+    /** Makes a bridge number its next stanza as if it had sent this many. */
+    private static Peer continueAfter(Peer bridge, int count) {
+        Element sequence = Element.of("sequence", "urn:trestle:sequence:0")
+                .attribute("name", "s")
+                .attribute("count", Integer.toString(count))
+                .build();
+        return bridge.send(Iq.of(Iq.Type.SET, null, null, "sequence", sequence));
+    }
+
+    private List<Stanza> errorsOf(Peer peer) throws Exception {
+        cluster.settleAll();
+        return peer.inbox.stream().filter(Stanza::isError).toList();
+    }
+
+    private void expectUnknownOutcome(Peer sender) throws Exception {
+        List<Stanza> errors = errorsOf(sender);
+        assertEquals(1, errors.size(), errors::toString);
+        assertTrue(errors.get(0).content().xml().contains("may or may not have been delivered"));
+    }
+
+    @Test
+    void aBusyBridgesMessageArrivesAlthoughALaterOneHasOvertakenIt() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        cluster.node(1).jammed(true);
+        send(continueAfter(bridge, 0), RESOURCE, "first");
+        cluster.settle();
+        Peer next = cluster.node(2).client("bob", "b");
+        send(continueAfter(bridge, 5_000_000), RESOURCE, "second");
+        next.expectMessage("second");
+
+        cluster.node(1).jammed(false);
+        assertNotNull(next.expectMessage("first").child("delay", "urn:xmpp:delay"));
+    }
+
+    @Test
+    void aStanzaThatIsTooOldForTheFilterIsReturned() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        for (int i = 0; i < 40; i++) {
+            send(continueAfter(bridge, i * 1_000_000), RESOURCE, "new");
+            bob.expectMessage("new");
+        }
+        send(continueAfter(bridge, 0), RESOURCE, "old");
+        expectUnknownOutcome(bridge);
+        bob.expectNothing();
+    }
+
+    @Test
+    void aStanzaThatDoesNotFitIntoTheFailoverBufferIsReturned() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        enabled(bob);
+        loseNode(1);
+        for (int i = 0; i < 45; i++) {
+            send(bridge, RESOURCE, "x".repeat(200_000));
+        }
+        bridge.expectError(StanzaError.Condition.RESOURCE_CONSTRAINT, RESOURCE);
+    }
+
+    @Test
+    void aNewSessionGetsOneOfAReroutedAndAResentCopy() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        enabled(bob);
+        send(continueAfter(bridge, 0), RESOURCE, "once");
+        bob.expectMessage("once");
+        Peer next = cluster.node(2).client("bob", "b");
+        next.expectMessage("once");
+
+        send(continueAfter(bridge, 0), RESOURCE, "once");
+        send(bridge, RESOURCE, "next");
+        next.expectMessage("next");
+    }
+
+    @Test
+    void aNewSessionGetsNoOvertakenRequestOrPresenceEvenAfterAMove() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        Peer next = cluster.node(1).client("bob", "b");
+        String id = enabled(next);
+        send(continueAfter(bridge, 2), RESOURCE, "third");
+        next.expectMessage("third");
+        loseNode(1);
+
+        continueAfter(bridge, 0)
+                .send(iq(Iq.Type.SET, "first"))
+                .send(Presence.of(Presence.Type.AVAILABLE, null, next.jid));
+        send(bridge, RESOURCE, "third");
+        send(bridge, RESOURCE, "fourth");
+        cluster.settle();
+        resumed(next, 2, id, 1, 0).expectMessage("fourth");
+        expectUnknownOutcome(bridge);
+    }
+
+    @Test
+    void aNewSessionGetsTheResultThatItsPredecessorHasMissed() throws Exception {
+        enabled(bob);
+        bob.breakConnection();
+        alice.send(iq(Iq.Type.RESULT, "answer"));
+        cluster.settle();
+        cluster.node(2).client("bob", "b").expectIq(Iq.Type.RESULT, "answer");
+    }
+
+    @Test
+    void theUnacknowledgedBacklogOfAReplacedSessionDoesNotFollowItsSuccessorsStanzas() throws Exception {
+        enabled(alice);
+        cluster.settleAll();
+        cluster.log().stall(cluster.node(0).id);
+        chat(alice, RESOURCE, "<body>archived</body>");
+        send(alice, RESOURCE, "waiting");
+        cluster.settleAll();
+        assertEquals(0, alice.handled());
+        Peer next = cluster.node(2).client("alice", "a");
+        alice.ended();
+        send(next, RESOURCE, "new");
+        bob.expectMessage("new");
+
+        cluster.log().release(cluster.node(0).id);
+        bob.expectMessage("archived"); // A command that has been submitted cannot be withdrawn.
+        cluster.settleAll();
+        assertNull(bob.next());
+    }
+
+    private Peer connector(int node) throws Exception {
+        Peer connection = new Peer(cluster.loop(), Jid.of("cb1.trestle.test"));
+        connection.usesConnector = true;
+        connection.connectorHandshake = new ConnectorHandshake("link", StanzaPosition.START);
+        return connection.attach(cluster.node(node), "secret-of-cb1");
+    }
+
+    /** Returns a connection on the first node, whose room message with the number 3 is waiting for the log. */
+    private Peer connectorWithStalledMessage() throws Exception {
+        Peer first = continueAfter(connector(0), 0);
+        first.send(Presence.of(
+                Presence.Type.AVAILABLE,
+                null,
+                Jid.of(ROOM + "/bridge"),
+                Element.of("x", "http://jabber.org/protocol/muc").build()));
+        first.message(Message.Type.GROUPCHAT, ROOM, "unlock");
+        awaitEcho(first, "unlock");
+        cluster.settleAll();
+        cluster.log().stall(cluster.node(0).id);
+        first.message(Message.Type.GROUPCHAT, ROOM, "stalled");
+        TestCluster.awaitCondition(
+                "the message is submitted", () -> cluster.log().held(cluster.node(0).id) > 0);
+        return first;
+    }
+
+    private static void awaitEcho(Peer occupant, String body) throws Exception {
+        Stanza next;
+        do {
+            next = occupant.expect();
+            assertFalse(next.isError(), next.content()::xml);
+        } while (!next.content().xml().contains(body));
+    }
+
+    @Test
+    void aFailedCommitCausesNoErrorIfTheConnectorsOtherConnectionHasSucceeded() throws Exception {
+        Peer first = connectorWithStalledMessage();
+        Peer second = continueAfter(connector(2), 2).message(Message.Type.GROUPCHAT, ROOM, "stalled");
+        awaitEcho(second, "stalled");
+        cluster.log().failHeld(cluster.node(0).id);
+        cluster.settleAll();
+        cluster.timers.advance(Duration.ofMillis(100));
+        assertEquals(List.of(), errorsOf(first));
+        assertEquals(List.of(), errorsOf(second));
+    }
+
+    @Test
+    void aConnectorsFailedCommitIsRetried() throws Exception {
+        Peer first = connectorWithStalledMessage();
+        cluster.log().failHeld(cluster.node(0).id);
+        cluster.settleAll();
+        cluster.timers.advance(Duration.ofMillis(100));
+        awaitEcho(first, "stalled");
+        assertEquals(List.of(), errorsOf(first));
+    }
+
+    @Test
+    void aConnectorsMessageIsReturnedIfALaterOneIsCommittedFirst() throws Exception {
+        Peer first = connectorWithStalledMessage();
+        cluster.log().failHeld(cluster.node(0).id);
+        awaitEcho(first.message(Message.Type.GROUPCHAT, ROOM, "later"), "later");
+        cluster.settleAll();
+        cluster.timers.advance(Duration.ofMillis(100));
+        assertEquals(1, errorsOf(first).size());
+    }
+}
