@@ -5,8 +5,6 @@ import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
-import io.atomix.storage.StorageException;
-import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.CatchUpProgress;
@@ -20,7 +18,6 @@ final class AppendHandler {
     private final RaftSafetyGuards guards;
     private final QuorumContactTracker clock;
     private final Runnable leaderHeard;
-    private final FlushedIndexFile synced;
     private final AtomixLogReaderRegistry readers;
     private final Timers timers;
     private long matchedTerm;
@@ -39,7 +36,6 @@ final class AppendHandler {
             RaftSafetyGuards guards,
             QuorumContactTracker clock,
             Runnable leaderHeard,
-            FlushedIndexFile synced,
             AtomixLogReaderRegistry readers) {}
 
     AppendHandler(Dependencies dependencies, Timers timers) {
@@ -47,7 +43,6 @@ final class AppendHandler {
         this.guards = dependencies.guards();
         this.clock = dependencies.clock();
         this.leaderHeard = dependencies.leaderHeard();
-        this.synced = dependencies.synced();
         this.readers = dependencies.readers();
         this.timers = timers;
     }
@@ -61,9 +56,6 @@ final class AppendHandler {
                     .thenApply(response -> guards.refusal(request, response));
         }
         boolean overlap = !admitted.entries().isEmpty() && raft.getLogWriter().getLastIndex() > admitted.prevLogIndex();
-        if (overlap) {
-            mayTruncate(admitted);
-        }
         return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
             if (overlap) {
                 // The append may have truncated the log. Discard the log readers' buffers, so that the apply task,
@@ -90,13 +82,6 @@ final class AppendHandler {
                 Math.max(announcedCommit, raft.getCommitIndex()));
     }
 
-    private void mayTruncate(AppendRequest request) {
-        long lastKeptIndex = request.prevLogTerm() == 0 ? 0 : request.prevLogIndex();
-        if (lastKeptIndex < synced.mark()) {
-            mark(lastKeptIndex);
-        }
-    }
-
     /**
      * Flushes before acknowledging. Atomix alone acknowledges entries that are not on disk yet, so a power failure
      * could lose them.
@@ -104,32 +89,10 @@ final class AppendHandler {
     private void flushAndApply(AppendRequest request, AppendResponse response) {
         // Flush even for a heartbeat, because its response also acknowledges the entries that were written earlier.
         raft.getLogWriter().flush();
-        if (!request.entries().isEmpty()) {
-            mark(raft.getLogWriter().getLastIndex());
-        }
         matchedTerm = request.term();
         matched = response.lastLogIndex();
         received = matched;
         apply();
-    }
-
-    /**
-     * Records in the {@link FlushedIndexFile} that the log is on disk up to the commit index. This is safe because committed
-     * entries have always been flushed.
-     */
-    void markCommitted() {
-        long committed = Math.min(raft.getCommitIndex(), raft.getLogWriter().getLastIndex());
-        if (committed > synced.mark()) {
-            mark(committed);
-        }
-    }
-
-    private void mark(long index) {
-        try {
-            synced.set(index);
-        } catch (IOException failure) {
-            throw new StorageException(failure);
-        }
     }
 
     /**

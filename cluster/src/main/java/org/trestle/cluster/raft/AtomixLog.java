@@ -11,7 +11,9 @@ import io.atomix.protocols.raft.protocol.InstallRequest;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.protocol.PollResponse;
 import io.atomix.protocols.raft.protocol.VoteRequest;
+import io.atomix.protocols.raft.storage.log.entry.InitializeEntry;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.protocols.raft.storage.snapshot.Snapshot;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.storage.journal.Indexed;
 import io.atomix.utils.concurrent.Scheduled;
@@ -139,14 +141,7 @@ final class AtomixLog implements ReplicatedLog {
         history = new HistoryGuard(raft, settings, guards, backoff, this::changed);
         readers = new AtomixLogReaderRegistry(raft);
         appends = new AppendHandler(
-                new AppendHandler.Dependencies(
-                        raft,
-                        guards,
-                        clock,
-                        () -> leaderHeard(loss),
-                        settings.directory().synced(),
-                        readers),
-                timers);
+                new AppendHandler.Dependencies(raft, guards, clock, () -> leaderHeard(loss), readers), timers);
         leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance, topology);
         preference = new LeaderPreference(raft, topology, clock);
         WitnessCandidacy candidacy =
@@ -276,6 +271,14 @@ final class AtomixLog implements ReplicatedLog {
      */
     private void configureAlone() {
         DefaultRaftMember only = new DefaultRaftMember(self, RaftMember.Type.ACTIVE, timers.now());
+        Snapshot snapshot = raft.getSnapshotStore().getCurrentSnapshot();
+        if (snapshot != null && snapshot.index() > raft.getLogWriter().getLastIndex()) {
+            // The node stopped before it had received the entries up to its leader's snapshot. New ones there would be
+            // skipped.
+            raft.getLogWriter().reset(snapshot.index() + 1);
+            raft.getLogWriter()
+                    .append(new InitializeEntry(raft.getTerm(), timers.now().toEpochMilli()));
+        }
         long newest = raft.getLogWriter().getLastIndex();
         Configuration known = raft.getCluster().getConfiguration();
         long index = Math.max(newest, known == null ? 0 : known.index()) + 1;
@@ -422,7 +425,6 @@ final class AtomixLog implements ReplicatedLog {
         long silence = timers.nanos() - status().lastQuorumContact();
         backoff.update(raft, timers.nanos(), silence - 2 * clock.idleDelay());
         maintenance.run();
-        appends.markCommitted();
         if (link.retired() && raft.getRole() != RaftServer.Role.INACTIVE) {
             LOG.info("this node was removed from the cluster: node={}", self.id());
             raft.transition(RaftServer.Role.INACTIVE);
@@ -588,7 +590,6 @@ final class AtomixLog implements ReplicatedLog {
             batcher.close();
             raft.transition(RaftServer.Role.INACTIVE);
             raft.getLogWriter().flush();
-            appends.markCommitted();
             // Close Atomix from a new thread, because closing it stops Atomix's own threads, including the current one.
             new Thread(() -> finish(done), "raft-close-" + self.id()).start();
         });

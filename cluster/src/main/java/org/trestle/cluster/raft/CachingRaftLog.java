@@ -29,27 +29,35 @@ final class CachingRaftLog extends RaftLog {
     private final Writer writer;
     private final IdleSegmentRoller segmentRoller;
     private final LogFlusher flushes;
+    private final LogTruncator truncator;
     private final SnapshotPolicy snapshots;
 
     private CachingRaftLog(
-            RaftContext raft, SegmentedJournal<RaftLogEntry> journal, ProcessHalter halt, SnapshotPolicy snapshots)
+            RaftContext raft,
+            SegmentedJournal<RaftLogEntry> journal,
+            LogDirectory directory,
+            ProcessHalter halt,
+            SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         super(journal, false);
         this.raft = raft;
         this.journal = journal;
         this.snapshots = snapshots;
         this.writer = new Writer();
-        this.segmentRoller = new IdleSegmentRoller(journal);
-        this.flushes = new LogFlusher(journal, halt);
+        SegmentSwitcher segments = new SegmentSwitcher(journal);
+        this.segmentRoller = new IdleSegmentRoller(segments);
+        this.flushes = new LogFlusher(journal, directory.synced(), halt);
+        this.truncator = new LogTruncator(journal, segments, flushes, directory);
         current = field(SegmentedJournalReader.class, "currentReader");
     }
 
     /** Replaces the log that Atomix has opened. Must be called before the first read or write. */
     @SuppressWarnings("unchecked") // The casts match the declared types of the Atomix fields.
-    static void set(RaftContext raft, ProcessHalter halt, SnapshotPolicy snapshots)
+    static void set(RaftContext raft, LogDirectory directory, ProcessHalter halt, SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         Object journal = field(RaftLog.class, "journal").get(raft.getLog());
-        CachingRaftLog log = new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, halt, snapshots);
+        CachingRaftLog log =
+                new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, directory, halt, snapshots);
         raft.getLogReader().close();
         field(RaftContext.class, "raftLog").set(raft, log);
         field(RaftContext.class, "logWriter").set(raft, log.writer);
@@ -119,6 +127,9 @@ final class CachingRaftLog extends RaftLog {
     }
 
     private final class Writer extends RaftLogWriter {
+        /** If not 0, the next entry gets this index and replaces the log. */
+        private long restartIndex;
+
         Writer() {
             super(journal.writer(), CachingRaftLog.this);
         }
@@ -129,6 +140,9 @@ final class CachingRaftLog extends RaftLog {
          */
         @Override
         public @Nullable Indexed<RaftLogEntry> getLastEntry() {
+            if (restartIndex != 0) {
+                return null;
+            }
             Indexed<RaftLogEntry> last = super.getLastEntry();
             if (last == null) {
                 for (JournalSegment<RaftLogEntry> segment : journal.segments()) {
@@ -142,32 +156,43 @@ final class CachingRaftLog extends RaftLog {
         @Override
         @SuppressWarnings("unchecked") // The unchecked cast is safe because the cache only reads the entry.
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
-            segmentRoller.before(entry);
-            flushes.written();
-            Indexed<T> written = super.append(entry);
+            Indexed<T> written;
+            if (restartIndex == 0) {
+                segmentRoller.before(entry);
+                written = super.append(entry);
+                flushes.written();
+            } else {
+                recent.clear();
+                truncator.replaceAll(restartIndex, entry);
+                restartIndex = 0;
+                written = (Indexed<T>) super.getLastEntry();
+            }
             recent.add((Indexed<RaftLogEntry>) written);
             return written;
         }
 
         @Override
         public void append(Indexed<RaftLogEntry> entry) {
-            flushes.written();
+            truncate(entry.index() - 1);
             super.append(entry);
+            flushes.written();
             recent.add(entry);
         }
 
+        /** Discards the log together with the append that must follow; see {@link LogReplacementFile}. */
         @Override
         public void reset(long index) {
-            recent.clear();
-            flushes.written();
-            super.reset(index);
+            if (index == first()) {
+                truncate(index - 1);
+            } else {
+                restartIndex = index;
+            }
         }
 
         @Override
         public void truncate(long index) {
             recent.truncate(index);
-            flushes.written();
-            super.truncate(index);
+            truncator.truncate(index);
         }
 
         @Override

@@ -12,7 +12,7 @@ import java.util.zip.CRC32C;
 /**
  * A file beside the Raft log that stores the index up to which the log is known to be on disk. The index tells whether
  * a damaged entry may be truncated: a torn entry that was never acknowledged may be, but an acknowledged entry must be
- * present. The file is written without fsync, so after a power failure the index may be too low, but never too high.
+ * present. Only a lowered index is flushed, so after a power failure the index may be too low, but never too high.
  */
 final class FlushedIndexFile implements AutoCloseable {
     static final String FILE = "synced";
@@ -39,10 +39,15 @@ final class FlushedIndexFile implements AutoCloseable {
         return in.getInt() == checksum(Arrays.copyOf(bytes, 8)) ? mark : 0;
     }
 
-    long mark() {
-        return mark;
+    /** Must be called before the entries after {@code index} are removed. */
+    void lowerTo(long index) throws IOException {
+        if (index < mark) {
+            set(index);
+            file.force(false);
+        }
     }
 
+    /** Records that the log has been flushed up to {@code index}. */
     void set(long index) throws IOException {
         if (index != mark) {
             mark = index;

@@ -2,13 +2,6 @@ package org.trestle.cluster.raft;
 
 import io.atomix.protocols.raft.storage.log.entry.KeepAliveEntry;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
-import io.atomix.storage.StorageException;
-import io.atomix.storage.journal.JournalSegment;
-import io.atomix.storage.journal.SegmentedJournal;
-import io.atomix.storage.journal.SegmentedJournalWriter;
-import java.lang.reflect.Field;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 
 /**
  * Starts a new log segment early while the cluster is idle, so that the old segment can be compacted. Atomix takes
@@ -25,22 +18,11 @@ final class IdleSegmentRoller {
     /** This many consecutive keep-alives mean that the cluster is idle. */
     private static final int IDLE_KEEP_ALIVES = 10;
 
-    private final SegmentedJournal<RaftLogEntry> journal;
-    private final Field segment = CachingRaftLog.field(SegmentedJournalWriter.class, "currentSegment");
-    private final Field writer = CachingRaftLog.field(SegmentedJournalWriter.class, "currentWriter");
-    private final Method next = method(SegmentedJournal.class, "getNextSegment");
-    private final Method acquire = method(JournalSegment.class, "acquire");
-    private final Method release = method(JournalSegment.class, "release");
+    private final SegmentSwitcher segments;
     private int keepAlives;
 
-    IdleSegmentRoller(SegmentedJournal<RaftLogEntry> journal) throws ReflectiveOperationException {
-        this.journal = journal;
-    }
-
-    private static Method method(Class<?> type, String name) throws NoSuchMethodException {
-        Method method = type.getDeclaredMethod(name);
-        method.setAccessible(true);
-        return method;
+    IdleSegmentRoller(SegmentSwitcher segments) {
+        this.segments = segments;
     }
 
     /**
@@ -53,30 +35,8 @@ final class IdleSegmentRoller {
             return;
         }
         keepAlives = 0;
-        try {
-            rollIfLong(journal.writer());
-        } catch (InvocationTargetException failed) {
-            throw failed.getCause() instanceof StorageException disk ? disk : new StorageException(failed);
-        } catch (IllegalAccessException impossible) {
-            throw new IllegalStateException(impossible);
+        if (segments.current().length() >= ENTRIES) {
+            segments.roll();
         }
-    }
-
-    /**
-     * Starts a new segment if the current one has at least {@link #ENTRIES} entries. The steps are those that Atomix
-     * performs when a segment is full.
-     */
-    private void rollIfLong(SegmentedJournalWriter<RaftLogEntry> log)
-            throws IllegalAccessException, InvocationTargetException {
-        JournalSegment<?> old = (JournalSegment<?>) segment.get(log);
-        if (log.getNextIndex() - old.index() < ENTRIES) {
-            return;
-        }
-        log.flush();
-        JournalSegment<?> fresh = (JournalSegment<?>) next.invoke(journal);
-        acquire.invoke(fresh);
-        segment.set(log, fresh);
-        writer.set(log, fresh.writer());
-        release.invoke(old);
     }
 }

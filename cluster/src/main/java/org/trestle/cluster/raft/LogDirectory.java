@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
@@ -18,6 +19,9 @@ final class LogDirectory {
     static final String PREFIX = "raft";
     private static final String OWNER = "node";
     private static final String LOCK = "lock";
+
+    /** Atomix's copy of {@link #OWNER}, which it writes again. A crash can leave it empty, and Atomix would then never start. */
+    private static final String ATOMIX_OWNER = "." + PREFIX + ".lock";
 
     private final Path path;
     private final FileChannel lockFile;
@@ -59,7 +63,7 @@ final class LogDirectory {
     static LogDirectory open(Path path, NodeId self, Start start, int entryBytes) throws LogException {
         try {
             if (start != Start.RESUME) {
-                Files.createDirectories(path);
+                DurableFiles.createDirectories(path);
             }
             checkOwner(path, self, start);
             FileChannel lockFile =
@@ -82,6 +86,7 @@ final class LogDirectory {
         boolean usable = false;
         try {
             LogFileNameNormalizer.plain(path);
+            Files.deleteIfExists(path.resolve(ATOMIX_OWNER));
             LogDirectory directory = new LogDirectory(path, lockFile, LogVerifier.run(path, entryBytes));
             usable = true;
             return directory;
@@ -117,9 +122,6 @@ final class LogDirectory {
                             + " emptied or another one is mounted. Mount the right one, or remove node " + self
                             + " from the cluster on another member and join this one as a new node");
         }
-        try (FileChannel out = FileChannel.open(marker, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            out.write(java.nio.ByteBuffer.wrap((self.value() + "\n").getBytes(StandardCharsets.UTF_8)));
-            out.force(true);
-        }
+        DurableFiles.write(marker, (self.value() + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -38,7 +38,7 @@ final class LogFileNameNormalizer {
             if (!Files.exists(target)) {
                 Files.move(file, target);
                 LOG.info("renamed log file {} to {}", name, plain);
-            } else if (LogSegmentScanner.isNeverWritten(file)) {
+            } else if (LogSegmentScanner.isNeverFlushed(file, 0)) {
                 Files.delete(file);
             } else {
                 throw new LogException("there are two files in " + directory + " for one part of the log: " + name

@@ -1,7 +1,6 @@
 package org.trestle.cluster.raft;
 
 import io.atomix.storage.StorageException;
-import io.atomix.storage.journal.JournalSegment;
 import io.atomix.storage.journal.SegmentedJournal;
 import io.atomix.storage.journal.SegmentedJournalWriter;
 import java.io.IOException;
@@ -31,26 +30,29 @@ final class LogFlusher {
     private final Field channel = CachingRaftLog.field(segmentWriter.getType(), "channel");
     private final ByteBuffer zeros = ByteBuffer.allocate(PAGE_BYTES);
     private final SegmentedJournal<?> journal;
+    private final FlushedIndexFile flushedIndex;
     private final ProcessHalter halt;
 
-    /**
-     * Whether there are unflushed writes. Initially true, because writes of the previous process may still be only in
-     * the page cache.
-     */
+    /** Whether there are unflushed writes. Initially true, because Atomix may have just created its files. */
     private boolean written = true;
 
-    private long syncedSegment;
     private @Nullable FileChannel segment;
     private long flushedEnd;
     private long filledEnd;
 
-    LogFlusher(SegmentedJournal<?> journal, ProcessHalter halt) throws NoSuchFieldException {
+    LogFlusher(SegmentedJournal<?> journal, FlushedIndexFile flushedIndex, ProcessHalter halt)
+            throws NoSuchFieldException {
         this.journal = journal;
+        this.flushedIndex = flushedIndex;
         this.halt = halt;
     }
 
+    /** Notes a write. A new segment is flushed at once, so that only its first entry can reach the disk without its header. */
     void written() {
         written = true;
+        if (currentChannel() != segment) {
+            flush();
+        }
     }
 
     /** Flushes the log to disk. Does nothing if there were no writes since the last flush. */
@@ -60,11 +62,7 @@ final class LogFlusher {
         }
         try {
             flushSegment();
-            long newest = newestSegment();
-            if (newest != syncedSegment) {
-                DurableFiles.force(journal.directory().toPath());
-                syncedSegment = newest;
-            }
+            flushedIndex.set(journal.writer().getLastIndex());
             written = false;
         } catch (IOException | StorageException failure) {
             LOG.error("Disk failure: the log in {} cannot be written; this node stops", journal.directory(), failure);
@@ -78,17 +76,13 @@ final class LogFlusher {
      * a new block also changes metadata, and costs a second write to the disk.
      */
     private void flushSegment() throws IOException {
-        FileChannel current;
-        try {
-            current = (FileChannel) channel.get(segmentWriter.get(journal.writer()));
-        } catch (IllegalAccessException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        FileChannel current = currentChannel();
         if (!current.isOpen()) {
             return;
         }
         long end = current.position();
         if (current != segment) {
+            DurableFiles.force(journal.directory().toPath());
             segment = current;
             flushedEnd = end;
             filledEnd = end;
@@ -106,12 +100,12 @@ final class LogFlusher {
         flushedEnd = end;
     }
 
-    /** Returns the first index of the newest segment. */
-    private long newestSegment() {
-        long newest = 0;
-        for (JournalSegment<?> segment : journal.segments()) {
-            newest = Math.max(newest, segment.index());
+    /** Returns the file of the newest segment, whose position is the end of the last entry. */
+    FileChannel currentChannel() {
+        try {
+            return (FileChannel) channel.get(segmentWriter.get(journal.writer()));
+        } catch (IllegalAccessException impossible) {
+            throw new IllegalStateException(impossible);
         }
-        return newest;
     }
 }

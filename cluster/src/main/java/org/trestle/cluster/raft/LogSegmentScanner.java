@@ -19,8 +19,9 @@ import org.trestle.cluster.log.LogException;
 /** Scans one Atomix log segment up to the first byte that is not part of an intact record. */
 final class LogSegmentScanner {
     static final int HEADER = 64;
-    private static final int VERSION = 1;
-    private static final int RECORD_HEADER = 4 + 4;
+    static final int VERSION = 1;
+    static final int RECORD_HEADER = 4 + 4;
+    private static final int SECTOR_BYTES = 512;
     private static final int CHUNK_BYTES = 64 << 10;
     private static final byte[] ZEROS = new byte[4096];
     private static final Serializer ENTRIES = Serializer.using(RaftNamespaces.RAFT_STORAGE);
@@ -32,8 +33,8 @@ final class LogSegmentScanner {
 
     /** Whether only zeros follow the last intact record. */
     final boolean clean;
-    /** The first offset after {@link #end} at which an intact record follows, or -1 if there is none. */
-    final int resumesAt;
+    /** Whether the record at {@link #end} is unreadable in a way that no interrupted flush explains. */
+    final boolean damaged;
 
     final long last;
     final long lastTerm;
@@ -47,14 +48,25 @@ final class LogSegmentScanner {
         this.lastTerm = reading.term;
         this.configuration = reading.configuration;
         this.clean = isZero(bytes, end);
-        this.resumesAt = clean ? -1 : next(bytes, end);
+        int following = next(bytes, end);
+        this.damaged = following > 0 && !hasUnwrittenSector(bytes, end, following);
     }
 
-    /** Returns whether the file was created but its header never written. Nothing in such a file was acknowledged. */
-    static boolean isNeverWritten(Path file) throws IOException {
+    /** Returns whether the file has no header, and nothing else but parts of a first entry of this size. */
+    static boolean isNeverFlushed(Path file, int entryBytes) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return isZero(in.readNBytes(HEADER), 0) && isZero(in.readAllBytes(), 0);
+            return isZero(in.readNBytes(SECTOR_BYTES), 0) && isZero(read(file), HEADER + RECORD_HEADER + entryBytes);
         }
+    }
+
+    /** Records are written over zeros, and the sectors of one flush reach the disk in any order. */
+    private static boolean hasUnwrittenSector(byte[] bytes, int from, int to) {
+        for (int sector = from - from % SECTOR_BYTES; sector < to; sector += SECTOR_BYTES) {
+            if (isZero(Arrays.copyOfRange(bytes, Math.max(from, sector), sector + SECTOR_BYTES), 0)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     static LogSegmentScanner of(Path file, int entryBytes) throws LogException, IOException {

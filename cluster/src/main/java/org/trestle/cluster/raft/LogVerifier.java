@@ -1,14 +1,13 @@
 package org.trestle.cluster.raft;
 
-import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.storage.system.Configuration;
-import io.atomix.utils.serializer.Serializer;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -16,11 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.log.LogException;
 
 /**
  * Verifies the whole log before Atomix opens it, because Atomix silently ends the log at the first unreadable record
- * and deletes the later files. This check truncates only entries that were never acknowledged, and logs it.
+ * and deletes the later files. This check repairs only what a crash can leave, and logs it.
  */
 final class LogVerifier {
     static final String ADVICE =
@@ -29,11 +29,12 @@ final class LogVerifier {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogVerifier.class);
     private static final String META = LogDirectory.PREFIX + ".meta";
-    private static final String CONFIGURATION = LogDirectory.PREFIX + ".conf";
-    private static final Serializer STORED = Serializer.using(RaftNamespaces.RAFT_STORAGE);
 
     private final Path directory;
     private final int entryBytes;
+
+    /** The segments that are deleted if the rest of the log is intact. */
+    private final List<Path> leftovers = new ArrayList<>();
 
     /**
      * The result of the check.
@@ -63,8 +64,22 @@ final class LogVerifier {
     }
 
     private Found check() throws LogException, IOException {
+        // A killed process leaves writes in the page cache, on which this one must not rely until they are flushed.
+        for (Path file : files(name -> name.startsWith(LogDirectory.PREFIX) || name.equals(FlushedIndexFile.FILE))) {
+            DurableFiles.force(file);
+        }
+        DurableFiles.force(directory);
+        LogReplacementFile.recover(directory, segmentFiles());
         long snapshot = snapshot();
-        List<LogSegmentScanner> segments = segments();
+        Found found = verify(withoutCompacted(segments(), snapshot), snapshot);
+        for (Path file : leftovers) {
+            LOG.warn("{} was being created or deleted when this node stopped, and is not needed; it is deleted", file);
+            DurableFiles.delete(file);
+        }
+        return found;
+    }
+
+    private Found verify(List<LogSegmentScanner> segments, long snapshot) throws LogException, IOException {
         if (segments.isEmpty()) {
             if (snapshot > 0 || FlushedIndexFile.read(directory) > 0 || term() > 0) {
                 throw new LogException(
@@ -81,9 +96,9 @@ final class LogVerifier {
             closed(segments.get(i), segments.get(i + 1));
         }
         LogSegmentScanner newest = segments.get(segments.size() - 1);
-        newest(newest);
         meta(segments.stream().mapToLong(segment -> segment.lastTerm).max().orElse(0));
         storedConfiguration();
+        newest(newest);
         Configuration configuration = null;
         for (LogSegmentScanner segment : segments) {
             configuration = segment.configuration == null ? configuration : segment.configuration;
@@ -91,15 +106,32 @@ final class LogVerifier {
         return new Found(newest.last, configuration);
     }
 
+    private List<Path> segmentFiles() throws IOException {
+        return files(name -> name.matches(LogDirectory.PREFIX + "-[0-9]+\\.log"));
+    }
+
+    /** The deletions of a compaction reach the disk in any order, which leaves gaps that the snapshot covers. */
+    private List<LogSegmentScanner> withoutCompacted(List<LogSegmentScanner> segments, long snapshot) {
+        for (int i = segments.size() - 1; i > 0; i--) {
+            LogSegmentScanner before = segments.get(i - 1);
+            if (segments.get(i).first <= snapshot && before.clean && before.last + 1 < segments.get(i).first) {
+                segments.subList(0, i).forEach(compacted -> leftovers.add(compacted.file));
+                return segments.subList(i, segments.size());
+            }
+        }
+        return segments;
+    }
+
     private List<LogSegmentScanner> segments() throws LogException, IOException {
-        List<Path> files = files(name -> name.matches(LogDirectory.PREFIX + "-[0-9]+\\.log"));
+        List<Path> files = segmentFiles();
         List<LogSegmentScanner> segments = new ArrayList<>();
         for (Path file : files) {
             boolean newest = file.equals(files.get(files.size() - 1));
-            boolean needed = files.size() == 1 && FlushedIndexFile.read(directory) > 0;
-            if (newest && !needed && LogSegmentScanner.isNeverWritten(file)) {
-                LOG.warn("{} was never written to (it was made just before a crash); it is deleted", file);
-                Files.delete(file);
+            long lastBefore = segments.isEmpty() ? 0 : segments.get(segments.size() - 1).last;
+            if (newest
+                    && FlushedIndexFile.read(directory) <= lastBefore
+                    && LogSegmentScanner.isNeverFlushed(file, entryBytes)) {
+                leftovers.add(file);
             } else {
                 segments.add(LogSegmentScanner.of(file, entryBytes));
             }
@@ -143,7 +175,7 @@ final class LogVerifier {
 
     private void newest(LogSegmentScanner segment) throws LogException, IOException {
         long synced = FlushedIndexFile.read(directory);
-        if (segment.resumesAt > 0 || (!segment.clean && segment.last < synced)) {
+        if (segment.damaged || (!segment.clean && segment.last < synced)) {
             throw damaged(segment);
         }
         if (segment.last < synced) {
@@ -152,15 +184,12 @@ final class LogVerifier {
         }
         if (!segment.clean) {
             LOG.warn(
-                    "{}: the last entry, at position {}, was being written when this node stopped; it was never "
+                    "{}: the end of the log, from position {}, was being written when this node stopped; it was never "
                             + "acknowledged, and is cut off",
                     segment.file,
                     segment.end);
-            try (RandomAccessFile file = new RandomAccessFile(segment.file.toFile(), "rw")) {
-                long size = file.length();
-                file.setLength(segment.end);
-                file.setLength(size);
-                file.getFD().sync();
+            try (FileChannel file = FileChannel.open(segment.file, StandardOpenOption.WRITE)) {
+                LogTruncator.erase(file, segment.end, file.size());
             }
         }
     }
@@ -186,16 +215,9 @@ final class LogVerifier {
     }
 
     private void storedConfiguration() throws LogException, IOException {
-        Path file = directory.resolve(CONFIGURATION);
-        byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
-        if (bytes.length == 0 || bytes[0] == 0) {
-            return;
-        }
+        Path file = directory.resolve(ConfigurationFile.FILE);
         try {
-            ByteBuffer in = ByteBuffer.wrap(bytes, 1, bytes.length - 1);
-            byte[] body = new byte[in.getInt()];
-            in.get(body);
-            Configuration stored = STORED.decode(body);
+            Configuration stored = ConfigurationFile.read(directory);
             LOG.debug("stored configuration of members: {}", stored);
         } catch (RuntimeException failure) {
             throw new LogException(file + " is damaged: the list of members cannot be read." + ADVICE, failure);

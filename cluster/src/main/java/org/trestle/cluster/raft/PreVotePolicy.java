@@ -153,7 +153,8 @@ final class PreVotePolicy {
         boolean led = silence() < raft.getElectionTimeout().toNanos();
         if (led
                 || !isMember(request.candidate())
-                || !guards.mayVote(request.term(), request.candidate(), request.lastLogIndex())) {
+                || !guards.mayVote(
+                        request.term(), request.candidate(), request.lastLogIndex(), request.lastLogTerm())) {
             return CompletableFuture.completedFuture(VoteResponse.builder()
                     .withStatus(RaftResponse.Status.OK)
                     .withTerm(raft.getTerm())

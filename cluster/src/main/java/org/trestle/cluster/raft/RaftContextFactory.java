@@ -7,6 +7,7 @@ import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.storage.RaftStorage;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.protocols.raft.storage.snapshot.SnapshotStore;
+import io.atomix.protocols.raft.storage.system.MetaStore;
 import io.atomix.storage.StorageLevel;
 import io.atomix.storage.journal.Indexed;
 import io.atomix.utils.concurrent.SingleThreadContext;
@@ -66,6 +67,7 @@ final class RaftContextFactory {
                     .withFreeDiskBuffer(0.001)
                     .build();
             SnapshotFiles snapshots = new SnapshotFiles(storage, type.machine(), topology);
+            MetaStore members = new ConfigurationFile(storage);
             ThreadContextFactory sessions =
                     ThreadModel.SHARED_THREAD_POOL.factory("raft-sessions-" + self.id() + "-%d", 1, LOG);
             RaftContext context =
@@ -73,6 +75,11 @@ final class RaftContextFactory {
                         @Override
                         public SnapshotStore getSnapshotStore() {
                             return snapshots;
+                        }
+
+                        @Override
+                        public MetaStore getMetaStore() {
+                            return members;
                         }
 
                         @Override
@@ -98,8 +105,10 @@ final class RaftContextFactory {
             }
             CachingRaftLog.set(
                     context,
+                    settings.directory(),
                     options.halt(),
                     new SnapshotPolicy(path.toFile(), options.segmentBytes(), type.machine()::allowsSnapshot));
+            context.getLogWriter().flush(); // New files must be on disk before a term is stored in them.
             ApplyThrottle.set(context, sessions, onEntry);
             context.setElectionTimeout(settings.tuning().election());
             context.setHeartbeatInterval(settings.tuning().heartbeat());

@@ -112,12 +112,10 @@ final class RaftMessageDispatcher {
             CompletableFuture<?> admitted = admit(from, message);
             if (message.message() instanceof CommandRequest) {
                 dependencies.commitNotifier.appended(from);
-                // The future completes when the command is committed. Before responding, record in the FlushedIndexFile
-                // that the log is on disk up to this entry.
+                // The future completes when the command is committed.
                 admitted.whenCompleteAsync(
                         (response, error) -> {
                             dependencies.commitNotifier.answered(from);
-                            dependencies.appends.markCommitted();
                             answer(answer, response, error);
                         },
                         raft.getThreadContext());

@@ -44,6 +44,13 @@ final class RaftSafetyGuards {
      */
     @Nullable
     AppendRequest admit(AppendRequest request) {
+        if (!request.entries().isEmpty()
+                && request.prevLogIndex() + 1 < raft.getLogReader().getFirstIndex()
+                && raft.getLogWriter().getLastEntry() != null) {
+            // This node has compacted the first of these entries. Atomix would take that for a conflict, and discard
+            // the log.
+            return null;
+        }
         if (request.prevLogTerm() != 0 || request.term() < raft.getTerm()) {
             return request;
         }
@@ -99,8 +106,15 @@ final class RaftSafetyGuards {
      * Returns whether this node may vote for {@code candidate} in {@code term}. This class records the votes itself,
      * because Atomix forgets its vote as soon as it learns of a leader and could then vote twice in one term.
      */
-    boolean mayVote(long term, MemberId candidate, long lastLogIndex) {
+    boolean mayVote(long term, MemberId candidate, long lastLogIndex, long lastLogTerm) {
         if (term <= termAtStart || term < votedTerm || lastLogIndex < snapshotIndex()) {
+            return false;
+        }
+        if (raft.getLogWriter().getLastEntry() == null
+                && raft.getLogWriter().getLastIndex() > 0
+                && lastLogTerm < termAtStart) {
+            // An earlier release crashed while it replaced its log. The discarded entries may have had any term up to
+            // this one.
             return false;
         }
         MemberId earlier = votes.get(term);

@@ -111,6 +111,8 @@ final class DiskDamageTest {
         node.kill();
         flip(file("raft-3.log"), 5_000);
         assertTrue(refusal().contains("raft-3.log is damaged at position"), refusal());
+        Files.write(file(FlushedIndexFile.FILE), new byte[0]); // as after a power failure
+        assertTrue(refusal().contains("raft-3.log is damaged at position"), refusal());
     }
 
     @Test

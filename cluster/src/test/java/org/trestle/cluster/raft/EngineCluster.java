@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SimTimers;
@@ -67,7 +68,7 @@ final class EngineCluster {
     final SimNetwork network;
     private final Path root;
     private final LogTuning tuning;
-    private final Map<NodeId, NodeAddress> addressBook = new HashMap<>();
+    final Map<NodeId, NodeAddress> addressBook = new HashMap<>();
     final Map<Integer, Node> nodes = new LinkedHashMap<>();
     /** Whether the cluster is idle, which slows heartbeats down. */
     boolean atRest;
@@ -78,8 +79,11 @@ final class EngineCluster {
     /** Receives each node that reports a divergence, however briefly. */
     Consumer<Node> onDivergence = node -> {};
 
+    /** Wraps the transports of the nodes that start afterwards. */
+    UnaryOperator<PeerTransport> wrapper = UnaryOperator.identity();
+
     /** Multiplies the sizes of segments and entries for the nodes that start afterwards. */
-    int sizeFactor = 1;
+    double sizeFactor = 1;
 
     /** Applies to the nodes that start afterwards. */
     MemberTopology topology = MemberTopology.FLAT;
@@ -95,7 +99,7 @@ final class EngineCluster {
         AgreementCheckingMachine ledger = new AgreementCheckingMachine(common, () -> atRest);
         NodeId id = new NodeId(String.format("%016x", number));
         NodeAddress address = new NodeAddress("10.0.0." + number, 5290);
-        PeerTransport transport = network.open(process, id, address);
+        PeerTransport transport = wrapper.apply(network.open(process, id, address));
         Node node = nodes.computeIfAbsent(number, each -> new Node(each, process, transport, ledger));
         node.process = process;
         node.ledger = ledger;
@@ -104,8 +108,8 @@ final class EngineCluster {
         nodes.values().forEach(each -> each.transport.addresses(addressBook));
         SimWorld.process = process;
         AtomixLogFactory engine = new AtomixLogFactory(new AtomixLogFactory.Options(
-                SEGMENT * sizeFactor,
-                ENTRY * sizeFactor,
+                (int) (SEGMENT * sizeFactor),
+                (int) (ENTRY * sizeFactor),
                 Duration.ofSeconds(30),
                 why -> {
                     throw new AssertionError(node + " halted: " + why);

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
@@ -39,7 +40,7 @@ public final class DurableFiles {
     /** Atomically replaces {@code file} with streamed content, for data that is too large to hold in memory twice. */
     public static void write(Path file, Content content) throws IOException {
         Path directory = parent(file);
-        Files.createDirectories(directory);
+        createDirectories(directory);
         Path temporary = directory.resolve(file.getFileName() + ".new");
         Files.deleteIfExists(temporary);
         try (FileChannel channel = FileChannel.open(
@@ -53,6 +54,15 @@ public final class DurableFiles {
         }
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         force(directory);
+    }
+
+    /** Creates a directory and its missing parents. A flushed file is lost with its directory unless that is durable too. */
+    public static void createDirectories(Path directory, FileAttribute<?>... attributes) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            createDirectories(parent(directory), attributes);
+            Files.createDirectories(directory, attributes);
+            force(parent(directory));
+        }
     }
 
     /** Renames a file or directory. The rename is durable when this returns. */
@@ -87,9 +97,9 @@ public final class DurableFiles {
         force(parent(directory));
     }
 
-    /** Flushes the entries of a directory to disk. */
-    public static void force(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    /** Flushes a file, or the entries of a directory, to disk. */
+    public static void force(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }

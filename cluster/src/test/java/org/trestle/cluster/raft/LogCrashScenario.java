@@ -1,0 +1,302 @@
+package org.trestle.cluster.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.AppendResponse;
+import io.atomix.protocols.raft.protocol.InstallRequest;
+import io.atomix.protocols.raft.protocol.RaftResponse;
+import io.atomix.protocols.raft.protocol.VoteRequest;
+import io.atomix.protocols.raft.protocol.VoteResponse;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LastEntry;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
+import org.trestle.cluster.raft.EngineCluster.Node;
+import org.trestle.cluster.sim.SimProcess;
+import org.trestle.cluster.transport.PeerTransport;
+import org.trestle.testing.crash.FileRecording;
+
+/** Records the files and the responses of one member of a real cluster, and restarts it from each state that a crash can leave. */
+final class LogCrashScenario {
+    /** The number of the node that crashes. */
+    static final int VICTIM = 3;
+
+    /** A segment then has 4 KiB, and holds four commands. */
+    private static final double SIZE_FACTOR = 1.0 / 32;
+
+    private static final int COMMAND_BYTES = 800;
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    /**
+     * What the victim has told others.
+     *
+     * @param term the term of its latest response, in which it may have voted
+     * @param entry the last entry that it has acknowledged or committed
+     * @param snapshot the index of the last snapshot that it has accepted
+     */
+    record Promise(Start start, long term, LastEntry entry, long snapshot) {}
+
+    final EngineCluster cluster;
+    private final Path root;
+    private final Set<List<?>> caughtUpFrom = new HashSet<>();
+    private Start start = Start.RESUME;
+    private long term;
+    private LastEntry entry = new LastEntry(0, 0);
+    private long snapshot;
+    private int commands;
+    private @Nullable FileRecording<Promise> recording;
+
+    LogCrashScenario(Path root) {
+        this.root = root;
+        cluster = newCluster("recorded");
+        cluster.wrapper = transport -> MemberIds.number(transport.self()) == VICTIM ? observed(transport) : transport;
+    }
+
+    private EngineCluster newCluster(String directory) {
+        SimWorld.begin(1);
+        EngineCluster created = new EngineCluster(root.resolve(directory), LogTuning.LAN, 1);
+        created.sizeFactor = SIZE_FACTOR;
+        return created;
+    }
+
+    Node victim() {
+        return cluster.nodes.get(VICTIM);
+    }
+
+    /** Returns a new command. All have the same size, so that a new record can end exactly where a truncated one begins. */
+    byte[] command() {
+        return String.format("%" + COMMAND_BYTES + "d", ++commands).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    void commit(Node node, int count) {
+        for (int i = 0; i < count; i++) {
+            cluster.await("a command", node.log().submit(command()), TIMEOUT);
+            if (node.number == VICTIM) {
+                RaftContext raft = node.log().context();
+                acknowledge(raft.getTerm(), raft.getCommitIndex());
+            }
+        }
+    }
+
+    void until(BooleanSupplier condition) {
+        assertTrue(cluster.timers.advanceUntil(condition, TIMEOUT), cluster::describe);
+    }
+
+    /** Sets how the victim is started after a crash from now on. */
+    void restartWith(Start mode) {
+        start = mode;
+        publish();
+    }
+
+    private void acknowledge(long entryTerm, long index) {
+        if (entryTerm > 0 && index > entry.index()) {
+            entry = new LastEntry(entryTerm, index);
+        }
+        publish();
+    }
+
+    private void publish() {
+        if (recording != null) {
+            recording.acknowledge(promise());
+        }
+    }
+
+    private Promise promise() {
+        return new Promise(start, term, entry, snapshot);
+    }
+
+    private PeerTransport observed(PeerTransport transport) {
+        return (PeerTransport) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {PeerTransport.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("handle") && arguments[0].equals(RaftMessageSender.SUBJECT)) {
+                        @SuppressWarnings("unchecked") // The cast matches the parameter of that method.
+                        var handler = (BiFunction<NodeId, byte[], CompletionStage<byte[]>>) arguments[1];
+                        transport.handle(
+                                RaftMessageSender.SUBJECT,
+                                (from, request) -> handler.apply(from, request).thenApply(response -> {
+                                    responded(RaftCodec.decode(request).message(), RaftCodec.decode(response));
+                                    return response;
+                                }));
+                        return null;
+                    }
+                    Object result = method.invoke(transport, arguments);
+                    return result == transport ? proxy : result;
+                });
+    }
+
+    private void responded(Object request, RaftCodec.Envelope response) {
+        term = Math.max(term, response.first());
+        if (request instanceof AppendRequest append && ((AppendResponse) response.message()).succeeded()) {
+            long index = ((AppendResponse) response.message()).lastLogIndex();
+            int taken = (int) (index - append.prevLogIndex());
+            acknowledge(
+                    taken == 0
+                            ? append.prevLogTerm()
+                            : append.entries().get(taken - 1).term(),
+                    index);
+        } else if (request instanceof InstallRequest install
+                && install.complete()
+                && ((RaftResponse) response.message()).status() == RaftResponse.Status.OK) {
+            snapshot = install.snapshotIndex();
+        }
+        publish();
+    }
+
+    /** Records an operation, which must make the expected change to a file, and checks every crash during it. */
+    void check(String expectedChange, Runnable operation) throws Exception {
+        FileRecording<Promise> recorded = FileRecording.of(root.resolve("recorded/n" + VICTIM), promise(), started -> {
+            recording = started;
+            operation.run();
+        });
+        assertTrue(entry.index() > 0, "the victim has acknowledged entries");
+        recording = null;
+        // The others restart with their final files. One that lagged would form a majority with the victim's earlier
+        // state.
+        for (Node node : cluster.nodes.values()) {
+            if (!node.alive()) {
+                cluster.start(node.number, Start.RESUME);
+            }
+        }
+        until(() -> cluster.alive().stream().allMatch(node -> node.ledger.tally.count() == cluster.common.size()));
+        cluster.alive().forEach(cluster::kill);
+        int states =
+                recorded.including(expectedChange).forEachCrash(root.resolve("restarted/n" + VICTIM), this::restart);
+        System.out.println("measured: " + states + " crash states around \"" + expectedChange + "\"");
+    }
+
+    private void restart(Promise promise) throws Exception {
+        EngineCluster restarted = newCluster("restarted");
+        restarted.common = new HashMap<>(cluster.common);
+        try {
+            FileRecording<Promise> recovery = FileRecording.of(
+                    restarted.directory(victim()), promise, any -> restarted.start(VICTIM, promise.start()));
+            Node node = restarted.nodes.get(VICTIM);
+            RaftContext raft = node.log().context();
+            RaftSafetyGuards log = new RaftSafetyGuards(raft);
+            assertTrue(raft.getTerm() >= promise.term(), "the term is kept");
+            assertTrue(log.snapshotIndex() >= promise.snapshot(), "the snapshot is kept");
+            if (promise.entry().index() > log.snapshotIndex()) {
+                RaftLogEntry kept = log.entryAt(promise.entry().index());
+                assertEquals(promise.entry().term(), kept == null ? 0 : kept.term(), "the acknowledged entry is kept");
+            }
+            long first = raft.getLogReader().getFirstIndex();
+            List<Long> terms = LongStream.rangeClosed(first, raft.getLogWriter().getLastIndex())
+                    .mapToObj(index -> log.entryAt(index).term())
+                    .toList();
+            assertEquals(terms.stream().sorted().toList(), terms, "no truncated entry follows a new one");
+            List<?> recovered =
+                    List.of(first, terms, log.snapshotIndex(), raft.getTerm(), raft.getRole(), promise.start());
+            if (promise.start() == Start.RESUME && cluster.nodes.size() > 1) {
+                checkSecondCrash(recovery, raft.getLogWriter().getLastIndex());
+                checkVotes(restarted, promise);
+            }
+            if (caughtUpFrom.add(recovered)) {
+                checkCatchUp(restarted, node, promise);
+            }
+        } finally {
+            restarted.alive().forEach(restarted::kill);
+        }
+    }
+
+    /** A crash during the recovery does not change its result. */
+    private void checkSecondCrash(FileRecording<Promise> recovery, long lastIndex) throws IOException {
+        Path directory = root.resolve("again");
+        recovery.disregarding(".*lock")
+                .forEachCrash(
+                        directory,
+                        any -> assertEquals(
+                                lastIndex,
+                                LogVerifier.run(directory, 2 * COMMAND_BYTES).last()));
+    }
+
+    private void checkVotes(EngineCluster restarted, Promise promise) {
+        LastEntry last = promise.entry();
+        long now = restarted.nodes.get(VICTIM).log().status().term();
+        LastEntry longest = new LastEntry(now, Integer.MAX_VALUE);
+        assertFalse(votes(restarted, promise.term(), longest), "a second vote in one term");
+        assertFalse(
+                votes(restarted, now + 1, new LastEntry(last.term(), last.index() - 1)), "a vote for a shorter log");
+        assertFalse(
+                votes(restarted, now + 1, new LastEntry(last.term() - 1, Integer.MAX_VALUE)),
+                "a vote for an older log");
+        assertTrue(votes(restarted, now + 1, longest), "a vote for a complete log");
+    }
+
+    boolean votes(EngineCluster running, long electionTerm, LastEntry last) {
+        String candidate = cluster.nodes.get(1).id.value();
+        return ((VoteResponse) ask(running, new VoteRequest(electionTerm, candidate, last.index(), last.term())))
+                .voted();
+    }
+
+    /** Sends a request to the victim in the name of the first node, which must not be running. */
+    Object ask(EngineCluster running, Object request) {
+        NodeId sender = cluster.nodes.get(1).id;
+        PeerTransport transport =
+                running.network.open(new SimProcess(running.timers), sender, cluster.addressBook.get(sender));
+        transport.addresses(cluster.addressBook);
+        running.nodes.get(VICTIM).transport.addresses(cluster.addressBook);
+        transport.handle(
+                ReplicatedLogFactory.HISTORY_SUBJECT, (from, history) -> CompletableFuture.completedFuture(history));
+        byte[] encoded = RaftCodec.encode(new RaftCodec.Envelope(request, 0, 0), false);
+        return RaftCodec.decode(running.await(
+                        "a request",
+                        transport.request(victim().id, RaftMessageSender.SUBJECT, encoded, TIMEOUT),
+                        TIMEOUT))
+                .message();
+    }
+
+    /** Starts the other nodes too. The state machines fail if the victim applies other commands than they did. */
+    private void checkCatchUp(EngineCluster restarted, Node node, Promise promise) throws IOException {
+        restarted.onDivergence = any -> {
+            throw new AssertionError(any + " reports that the histories differ");
+        };
+        for (Node other : cluster.nodes.values()) {
+            if (other.number != VICTIM) {
+                DurableFiles.deleteTree(restarted.directory(other));
+                Path copy = Files.createDirectory(restarted.directory(other));
+                try (Stream<Path> files = Files.list(cluster.directory(other))) {
+                    for (Path file : files.toList()) {
+                        Files.copy(file, copy.resolve(file.getFileName()));
+                    }
+                }
+                restarted.start(other.number, Start.RESUME);
+            }
+        }
+        if (cluster.nodes.size() == 1) {
+            restarted.common.clear(); // No other node has the commands that followed the crash.
+        }
+        if (promise.start() == Start.JOIN) {
+            restarted.await("the join", node.log().join(List.of(cluster.nodes.get(1).id)), TIMEOUT);
+        }
+        assertTrue(
+                restarted.timers.advanceUntil(() -> node.log().status().leader() != null, TIMEOUT),
+                restarted::describe);
+        restarted.await("a command after the restart", node.log().submit(command()), TIMEOUT);
+        restarted.kill(node);
+        restarted.start(VICTIM, Start.RESUME);
+    }
+}
