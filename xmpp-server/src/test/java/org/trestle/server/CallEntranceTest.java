@@ -544,7 +544,7 @@ final class CallEntranceTest {
         for (int user = 0; user < 5; user++) {
             Person guesser = hosted.person("guesser" + user);
             for (int i = 0; i < 10; i++) {
-                assertEquals("not-authorized", guesser.fetchTicket("call='1 000' passcode='" + i + "'"));
+                assertEquals("not-authorized", guesser.fetchTicket("call='1 000' passcode='" + user + i + "'"));
             }
         }
         assertEquals("policy-violation", bob.fetchTicket(PASSCODE));

@@ -173,6 +173,7 @@ final class InvitationsTest extends RealServers {
             assertEquals("item-not-found", preauth(guesser, "guess" + i));
         }
         assertEquals("resource-constraint", preauth(guesser, "another"));
+        assertEquals("result", preauth(connect(0), token(invite(session(0, "admin")))));
     }
 
     @Test

@@ -43,7 +43,7 @@ public final class KeyedRateLimiter {
         private final AtomicBoolean refunded = new AtomicBoolean();
         private final Runnable refund;
 
-        private Reservation(Runnable refund) {
+        Reservation(Runnable refund) {
             this.refund = refund;
         }
 

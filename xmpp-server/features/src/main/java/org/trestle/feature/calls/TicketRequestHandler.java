@@ -4,6 +4,7 @@ import java.security.SecureRandom;
 import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.GuessLimiter;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.feature.calls.join.CallRates;
 import org.trestle.feature.calls.live.AdmissionResult;
@@ -33,15 +34,15 @@ final class TicketRequestHandler implements IqHandler {
     private final FeatureServices services;
     private final CallAdmission admission;
     private final KeyedRateLimiter requests;
-    private final KeyedRateLimiter guesses;
-    private final KeyedRateLimiter passcodes;
+    private final GuessLimiter guesses;
+    private final GuessLimiter passcodes;
 
     TicketRequestHandler(FeatureServices services, SecureRandom random) {
         this.services = services;
         this.admission = new CallAdmission(services.cluster(), services.callBridges(), services.timers()::now, random);
         this.requests = new KeyedRateLimiter(CallRates.TICKET_REQUESTS, services.timers()::nanos);
-        this.guesses = new KeyedRateLimiter(CallRates.WRONG_CALL_CREDENTIALS, services.timers()::nanos);
-        this.passcodes = new KeyedRateLimiter(CallRates.WRONG_PASSCODES, services.timers()::nanos);
+        this.guesses = new GuessLimiter(CallRates.WRONG_CALL_CREDENTIALS, services.timers()::nanos);
+        this.passcodes = new GuessLimiter(CallRates.WRONG_PASSCODES, services.timers()::nanos);
     }
 
     @Override
@@ -67,14 +68,20 @@ final class TicketRequestHandler implements IqHandler {
         JoinCredentials credentials =
                 new JoinCredentials(value(request, "call"), value(request, "passcode"), value(request, "secret"));
         MeetingSpace space = admission.find(credentials);
-        // Other people's guesses at the passcode must not keep the owner out.
-        String target = space != null && admission.isOwner(space, account) ? null : credentials.passcodeTarget();
-        if (!guesses.tryAcquire(account)) {
+        if (space != null && admission.admitsWithoutGuess(space, credentials, account)) {
+            admit(request, space, credentials, account);
+            return;
+        }
+        KeyedRateLimiter.Reservation guess = guesses.reserve(account, credentials.guessedValue());
+        if (guess == null) {
             request.refuse(RATE_LIMITED);
             return;
         }
-        if (target != null && !passcodes.tryAcquire(target)) {
-            guesses.refund(account, 1);
+        String target = credentials.passcodeTarget();
+        KeyedRateLimiter.Reservation passcode =
+                target == null ? null : passcodes.reserve(target, credentials.guessedValue());
+        if (target != null && passcode == null) {
+            guess.refund();
             request.refuse(RATE_LIMITED);
             return;
         }
@@ -84,10 +91,14 @@ final class TicketRequestHandler implements IqHandler {
             request.refuse(error(AdmissionResult.Reason.CREDENTIALS));
             return;
         }
-        guesses.refund(account, 1);
-        if (target != null) {
-            passcodes.refund(target, 1);
+        guess.refund();
+        if (passcode != null) {
+            passcode.refund();
         }
+        admit(request, space, credentials, account);
+    }
+
+    private void admit(IqRequest request, MeetingSpace space, JoinCredentials credentials, String account) {
         admission
                 .admit(space, account, admission.grant(space, credentials, account), account)
                 .thenAccept(result -> {

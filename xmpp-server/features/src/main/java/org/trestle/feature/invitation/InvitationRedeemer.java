@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.GuessLimiter;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.RateLimit;
@@ -33,8 +33,8 @@ public final class InvitationRedeemer {
     public static final LimitedRate INVALID_INVITATIONS = new LimitedRate(
             "invalid-invitations",
             RateLimit.oneEvery(Duration.ofSeconds(30), 20),
-            "Invalid invitation and reset links per network, on the landing page and again on client streams",
-            "Status 429, or `resource-constraint`.");
+            "Different invalid invitation and reset links per network, on the landing page and again on client streams",
+            "Status 429, or `resource-constraint`. Valid links pass.");
 
     private static final Logger LOG = LoggerFactory.getLogger(InvitationRedeemer.class);
 
@@ -42,7 +42,7 @@ public final class InvitationRedeemer {
     private final Accounts accounts;
     private final InvitationStore store;
     private final RosterImport rosters;
-    private final KeyedRateLimiter invalidTokens;
+    private final GuessLimiter invalidTokens;
 
     /** Why a link was not used. The landing page has a text for each code. */
     enum Refusal {
@@ -83,20 +83,16 @@ public final class InvitationRedeemer {
         this.accounts = accounts;
         this.store = store;
         this.rosters = new RosterImport(tables);
-        this.invalidTokens = new KeyedRateLimiter(INVALID_INVITATIONS, timers::nanos);
+        this.invalidTokens = new GuessLimiter(INVALID_INVITATIONS, timers::nanos);
     }
 
-    /** Returns the link of a token that a client in this network has presented. */
+    /** Returns the link of a token that a client in this network has presented. A token cannot be guessed, so a valid one always passes. */
     Stored check(String token, String network) throws RefusedException {
-        KeyedRateLimiter.Reservation guess = invalidTokens.reserve(network);
-        if (guess == null) {
-            throw new RefusedException(Refusal.TOO_OFTEN);
-        }
         Stored stored = store.find(token);
         if (stored == null) {
-            throw new RefusedException(Refusal.INVALID_LINK);
+            throw new RefusedException(
+                    invalidTokens.reserve(network, token) == null ? Refusal.TOO_OFTEN : Refusal.INVALID_LINK);
         }
-        guess.refund();
         return stored;
     }
 

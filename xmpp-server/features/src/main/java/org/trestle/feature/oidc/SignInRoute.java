@@ -41,7 +41,7 @@ import org.trestle.xmpp.stream.LoginListener;
 public final class SignInRoute implements HttpRoute {
     public static final LimitedRate SINGLE_SIGN_ON_REQUESTS = new LimitedRate(
             "single-sign-on-requests",
-            RateLimit.oneEvery(Duration.ofSeconds(1), 200),
+            RateLimit.oneEvery(Duration.ofMillis(200), 5000),
             "Redirects to the OpenID provider and returns from it, per network",
             "The page asks the person to try again later.");
 
@@ -60,7 +60,11 @@ public final class SignInRoute implements HttpRoute {
     private static final String CONSENT = "consent";
     private static final String TRIAL = "trial";
     private static final int THREADS = 8;
-    private static final int MAX_QUEUED = 128;
+    private static final int MAX_QUEUED = 2048;
+
+    /** A step that has waited this long for a thread fails, so that a silent provider leaves no backlog. */
+    private static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(30);
+
     private static final Logger LOG = LoggerFactory.getLogger(SignInRoute.class);
 
     private final ProviderMonitor providers;
@@ -70,6 +74,7 @@ public final class SignInRoute implements HttpRoute {
     private final LoginListener journal;
     private final EncryptedCookie pendingCookie;
     private final TrialLinks trials;
+    private final Timers timers;
     private final KeyedRateLimiter requests;
     private final Executor executor = BoundedExecutors.create("oidc-sign-in", THREADS, MAX_QUEUED);
     private final ConcurrencyLimiter inProgress = new ConcurrencyLimiter(MAX_QUEUED / 2);
@@ -86,6 +91,7 @@ public final class SignInRoute implements HttpRoute {
         this.sessions = sessions;
         this.clusterKey = clusterKey;
         this.journal = journal;
+        this.timers = timers;
         // The browser must send this cookie with the provider's redirect, so it cannot be strict.
         this.pendingCookie =
                 new EncryptedCookie("__Host-trestle-sso-pending", "Lax", MAX_SIGN_IN_TIME, clusterKey, timers::now);
@@ -156,8 +162,12 @@ public final class SignInRoute implements HttpRoute {
             return HttpRoute.now(failed(
                     request, destination, new SignInFailure(Reason.BUSY, "too many sign-ins from this network")));
         }
+        long queuedAt = timers.nanos();
         return BoundedExecutors.supply(executor, () -> {
                     try {
+                        if (timers.nanos() - queuedAt > MAX_QUEUE_TIME.toNanos()) {
+                            throw new SignInFailure(Reason.BUSY, "too many sign-ins are in progress");
+                        }
                         return step.run();
                     } catch (SignInFailure failure) {
                         return trial

@@ -60,6 +60,8 @@ public final class CallsCapability {
                     CallRates.JOIN_REQUESTS,
                     CallRates.WRONG_CALL_CREDENTIALS,
                     CallRates.WRONG_PASSCODES,
+                    CallRates.GUESTS_PER_CALL,
+                    CallRates.GUESTS_PER_NETWORK,
                     CallRates.GUESTS_PER_EDGE,
                     CallRates.TICKET_REQUESTS,
                     CallRates.OWN_SPACE_REQUESTS))

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.GuessLimiter;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.KeyedRateLimiter.Reservation;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
@@ -18,23 +19,32 @@ final class JoinLimits {
 
     /** An attempt that counts as a wrong guess unless it is refunded. */
     record Guess(List<Reservation> reservations) {
+        /** Stands for credentials that cannot be guessed. */
+        static final Guess NONE = new Guess(List.of());
+
         void refund() {
             reservations.forEach(Reservation::refund);
         }
     }
 
     private final KeyedRateLimiter requests;
-    private final KeyedRateLimiter guessesPerNetwork;
-    private final KeyedRateLimiter guessesPerEdge;
-    private final KeyedRateLimiter passcodesPerCallId;
+    private final GuessLimiter guessesPerNetwork;
+    private final GuessLimiter guessesPerEdge;
+    private final GuessLimiter passcodesPerCallId;
+    private final KeyedRateLimiter guestsPerCall;
+    private final KeyedRateLimiter guestsPerNetwork;
     private final KeyedRateLimiter guestsPerEdge;
 
     JoinLimits(LongSupplier nanoTime) {
         requests = new KeyedRateLimiter(CallRates.JOIN_REQUESTS, nanoTime);
-        guessesPerNetwork = new KeyedRateLimiter(CallRates.WRONG_CALL_CREDENTIALS, nanoTime);
-        guessesPerEdge =
-                new KeyedRateLimiter(CallRates.WRONG_CALL_CREDENTIALS.limit().times(NETWORKS_PER_EDGE), nanoTime);
-        passcodesPerCallId = new KeyedRateLimiter(CallRates.WRONG_PASSCODES, nanoTime);
+        guessesPerNetwork = new GuessLimiter(CallRates.WRONG_CALL_CREDENTIALS, nanoTime);
+        guessesPerEdge = new GuessLimiter(
+                CallRates.WRONG_CALL_CREDENTIALS,
+                CallRates.WRONG_CALL_CREDENTIALS.limit().times(NETWORKS_PER_EDGE),
+                nanoTime);
+        passcodesPerCallId = new GuessLimiter(CallRates.WRONG_PASSCODES, nanoTime);
+        guestsPerCall = new KeyedRateLimiter(CallRates.GUESTS_PER_CALL, nanoTime);
+        guestsPerNetwork = new KeyedRateLimiter(CallRates.GUESTS_PER_NETWORK, nanoTime);
         guestsPerEdge = new KeyedRateLimiter(CallRates.GUESTS_PER_EDGE, nanoTime);
     }
 
@@ -47,9 +57,9 @@ final class JoinLimits {
     @Nullable
     Guess reserveGuess(ConnectionPeer peer, JoinCredentials credentials) {
         Guess guess = new Guess(new ArrayList<>());
-        if (reserve(guess, guessesPerNetwork, peer.network())
-                && reserve(guess, guessesPerEdge, peer.edge())
-                && reserve(guess, passcodesPerCallId, credentials.passcodeTarget())) {
+        if (reserve(guess, guessesPerNetwork, peer.network(), credentials)
+                && reserve(guess, guessesPerEdge, peer.edge(), credentials)
+                && reserve(guess, passcodesPerCallId, credentials.passcodeTarget(), credentials)) {
             return guess;
         }
         guess.refund();
@@ -57,16 +67,24 @@ final class JoinLimits {
     }
 
     /** Adds a reservation to a guess. A null key means that the limit does not apply. */
-    private static boolean reserve(Guess guess, KeyedRateLimiter limiter, @Nullable String key) {
+    private static boolean reserve(
+            Guess guess, GuessLimiter limiter, @Nullable String key, JoinCredentials credentials) {
         if (key == null) {
             return true;
         }
-        Reservation reservation = limiter.reserve(key);
+        Reservation reservation = limiter.reserve(key, credentials.guessedValue());
         return reservation != null && guess.reservations().add(reservation);
     }
 
-    boolean admitsGuest(ConnectionPeer peer) {
+    boolean hasSpareGuess(ConnectionPeer peer) {
+        return guessesPerNetwork.hasSpareGuess(peer.network());
+    }
+
+    /** Counts a new guest account. The narrowest limit comes first, so that one link cannot use up the wider ones. */
+    boolean admitsGuest(ConnectionPeer peer, String call) {
         String edge = peer.edge();
-        return edge == null || guestsPerEdge.tryAcquire(edge);
+        return guestsPerCall.tryAcquire(peer.network() + " " + call)
+                && guestsPerNetwork.tryAcquire(peer.network())
+                && (edge == null || guestsPerEdge.tryAcquire(edge));
     }
 }

@@ -150,13 +150,16 @@ public final class JoinRoute implements JsonRoute {
             throw new IllegalArgumentException("\"secret\" must be the secret of a join link");
         }
         JoinLimits.Guess guess =
-                limits.admitsRequest(LOOKUP, request.peer()) ? limits.reserveGuess(request.peer(), link) : null;
+                link.hasUnguessableSecret() ? JoinLimits.Guess.NONE : limits.reserveGuess(request.peer(), link);
         if (guess == null) {
             return rateLimited(request, number);
         }
         MeetingSpace space = admission.find(link);
         String objection = space == null ? "no space has this call ID" : admission.objection(space, link, null);
         if (space == null || objection != null) {
+            if (!limits.admitsRequest(LOOKUP, request.peer())) {
+                return rateLimited(request, number);
+            }
             return refuse(
                     request, number, JoinRejection.CALL, "a link to " + link.id() + " was opened, but " + objection);
         }
@@ -170,17 +173,21 @@ public final class JoinRoute implements JsonRoute {
 
     private CompletionStage<HttpRouteResponse> join(HttpRequest request, Map<String, List<String>> fields) {
         ErrorReferenceNumber number = ErrorReferenceNumber.next(random);
-        if (!limits.admitsRequest(JOIN, request.peer())) {
-            return HttpRoute.now(rateLimited(request, number));
-        }
         CallLookupRequest lookup = CallLookupRequest.of(fields, GuestUsernames.generate(random));
         JoinCredentials credentials =
                 new JoinCredentials(lookup.call(), lookup.passcode(), CallLookupRequest.field(fields, "secret"));
-        JoinLimits.Guess guess = limits.reserveGuess(request.peer(), credentials);
+        MeetingSpace space = admission.find(credentials);
+        boolean validLink = space != null && admission.admitsWithoutGuess(space, credentials, null);
+        if (!validLink && credentials.hasUnguessableSecret() && !limits.hasSpareGuess(request.peer())) {
+            // Asking the call bridges for the link's call ID is a guess. Outdated links must leave most guesses to
+            // people who type.
+            return HttpRoute.now(
+                    refuse(request, number, JoinRejection.CALL, "the link to " + lookup.call() + " is not valid"));
+        }
+        JoinLimits.Guess guess = validLink ? JoinLimits.Guess.NONE : limits.reserveGuess(request.peer(), credentials);
         if (guess == null) {
             return HttpRoute.now(rateLimited(request, number));
         }
-        MeetingSpace space = admission.find(credentials);
         String objection = space == null ? null : admission.objection(space, credentials, null);
         if (space != null && objection == null) {
             guess.refund();
@@ -190,6 +197,9 @@ public final class JoinRoute implements JsonRoute {
                     space,
                     lookup.guest() + "@" + domain.get(),
                     admission.grant(space, credentials, null));
+        }
+        if (!limits.admitsRequest(JOIN, request.peer())) {
+            return HttpRoute.now(rateLimited(request, number));
         }
         // If the call ID belongs to a space that has refused the guest, still query the call bridges, exactly as for an
         // unknown call ID. The guest then cannot learn from the response or its timing that the space exists.
@@ -263,7 +273,7 @@ public final class JoinRoute implements JsonRoute {
             String name,
             @Nullable Admitted admitted,
             Supplier<CompletionStage<?>> recordOrigin) {
-        if (!limits.admitsGuest(request.peer())) {
+        if (!limits.admitsGuest(request.peer(), call)) {
             return HttpRoute.now(rateLimited(request, number));
         }
         byte[] bytes = new byte[PASSWORD_BYTES];

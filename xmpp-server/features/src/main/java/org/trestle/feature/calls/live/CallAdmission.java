@@ -34,6 +34,7 @@ import org.trestle.xmpp.policy.BridgeGuestStore;
 public final class CallAdmission {
     private static final int NONCE_BYTES = 12;
     private static final int NICKNAME_BYTES = 8;
+    private static final int GENERATED_SECRET_CHARS = 22;
 
     private final Cluster cluster;
     private final MeetingSpaceStore spaces;
@@ -56,6 +57,18 @@ public final class CallAdmission {
          */
         public @Nullable String passcodeTarget() {
             return passcode.isEmpty() ? null : MeetingSpaceField.CALL_ID.normalize(id);
+        }
+
+        /** Returns whether the link's secret looks like a generated one. A script can also set a short secret, which could be guessed. */
+        public boolean hasUnguessableSecret() {
+            return MeetingSpaceField.SECRET.normalize(secret).length() >= GENERATED_SECRET_CHARS
+                    && secret.chars().anyMatch(Character::isUpperCase)
+                    && secret.chars().anyMatch(Character::isLowerCase);
+        }
+
+        /** Returns a text that is equal for equal credentials. It contains the secrets. */
+        public String guessedValue() {
+            return id.length() + " " + passcode.length() + " " + id + passcode + secret;
         }
 
         @Override
@@ -135,6 +148,14 @@ public final class CallAdmission {
             return null;
         }
         return "the passcode was " + (credentials.passcode().isEmpty() ? "missing" : "wrong");
+    }
+
+    /** Returns whether a link or the user's own rights give access, so that the limits on guessing do not apply. */
+    public boolean admitsWithoutGuess(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
+        return (credentials.hasUnguessableSecret()
+                        || (user != null
+                                && (isOwner(space, user) || space.members().contains(user))))
+                && objection(space, credentials, user) == null;
     }
 
     /** Returns the space with the credentials of the access method that a link or a call ID selects, if it selects one. */

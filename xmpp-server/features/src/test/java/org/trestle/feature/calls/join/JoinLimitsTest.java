@@ -1,11 +1,14 @@
 package org.trestle.feature.calls.join;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetSocketAddress;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.net.peer.ConnectionPeer;
@@ -21,12 +24,12 @@ final class JoinLimitsTest {
     @Test
     void anEdgeCannotCreateUnlimitedGuestsByReportingFalseAddresses() {
         for (int i = 0; i < CallRates.GUESTS_PER_EDGE.limit().burst(); i++) {
-            assertTrue(limits.admitsGuest(client("stolen", i)));
+            assertTrue(limits.admitsGuest(client("stolen", i), "call"));
         }
 
-        assertFalse(limits.admitsGuest(client("stolen", 9999)));
-        assertTrue(limits.admitsGuest(client("other", 1)));
-        assertTrue(limits.admitsGuest(ConnectionPeer.direct(client("stolen", 1).client())));
+        assertFalse(limits.admitsGuest(client("stolen", 9999), "call"));
+        assertTrue(limits.admitsGuest(client("other", 1), "call"));
+        assertTrue(limits.admitsGuest(ConnectionPeer.direct(client("stolen", 1).client()), "call"));
     }
 
     @Test
@@ -48,5 +51,38 @@ final class JoinLimitsTest {
         }
         assertNotNull(limits.reserveGuess(client("edge", 999), new JoinCredentials("board", "", "link-secret")));
         assertNotNull(limits.reserveGuess(client("edge", 999), new JoinCredentials("other", "2468", "")));
+    }
+
+    @Test
+    void anOfficeJoinsAtOnceAndOneLinkCannotUseUpItsGuests() {
+        assertEquals(
+                1500,
+                IntStream.range(0, 5000)
+                        .filter(i -> limits.admitsGuest(
+                                ConnectionPeer.direct(client("edge", 1).client()), "public"))
+                        .count());
+        for (int i = 0; i < 1000; i++) {
+            assertTrue(limits.admitsRequest("/api/join", client("edge", 1)));
+            assertNotNull(limits.reserveGuess(client("edge", 1), new JoinCredentials("all-hands", "2468", "")));
+            assertTrue(
+                    limits.admitsGuest(ConnectionPeer.direct(client("edge", 1).client()), "all-hands"));
+        }
+    }
+
+    @Test
+    void refundingARepetitionReturnsNoGuess() {
+        for (int i = 0; i < 19; i++) {
+            JoinCredentials wrong = new JoinCredentials("10" + i, "", "");
+            assertNotNull(limits.reserveGuess(client("edge", 1), wrong));
+            Objects.requireNonNull(limits.reserveGuess(client("edge", 1), wrong))
+                    .refund();
+        }
+        assertNotNull(limits.reserveGuess(client("edge", 1), new JoinCredentials("last", "", "")));
+        assertNull(limits.reserveGuess(client("edge", 1), new JoinCredentials("last", "", "")));
+    }
+
+    @Test
+    void paddingDoesNotExemptAShortSecret() {
+        assertFalse(new JoinCredentials("1", "", "Secret" + " ".repeat(30)).hasUnguessableSecret());
     }
 }

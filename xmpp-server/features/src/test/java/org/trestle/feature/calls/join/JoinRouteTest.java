@@ -171,7 +171,7 @@ final class JoinRouteTest {
         }
         assertEquals(List.of(), accounts.listWithGuests());
         for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst() - 3; i++) {
-            assertEquals(404, join("88412207", "x").statusCode());
+            assertEquals(404, join("88412207", "x" + i).statusCode());
         }
         int before = asked.size();
         assertEquals(429, join("88412207", "open").statusCode());
@@ -215,9 +215,44 @@ final class JoinRouteTest {
         host = join -> refused(Condition.RECIPIENT_UNAVAILABLE);
         List<String> guesses = List.of("call=1000&passcode=1", "call=1000&secret=wrong", "call=1001");
         for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
-            assertEquals(503, listener.post("/api/join", guesses.get(i % 3)).statusCode());
+            assertEquals(503, listener.post("/api/join", guesses.get(i % 3) + i).statusCode());
         }
         assertEquals(429, join("1000", "2468").statusCode());
+    }
+
+    @Test
+    void outdatedLinksAndAnOldPasscodeStopNobodyAndAValidLinkPassesAGuesser() throws Exception {
+        String secret = "kT3vXq9LmA7wZp2RbN8sYc";
+        spaces.add(Map.of(MeetingSpaceField.CALL_ID, "2000", MeetingSpaceField.SECRET, secret));
+        addSpace();
+        spaces.connectHost("cb3");
+        for (int i = 0; i < 60; i++) {
+            assertEquals(404, join("1000", "old").statusCode());
+            for (String path : List.of("/api/join/lookup", "/api/join")) {
+                assertEquals(
+                        404,
+                        listener.post(path, "call=2000&secret=" + secret + i).statusCode());
+            }
+        }
+        assertEquals(200, join("1000", "2468").statusCode());
+
+        for (int i = 0; i < 20; i++) {
+            assertEquals(i < 15 ? 404 : 429, join("1000", "guess" + i).statusCode());
+        }
+        assertEquals(429, join("1000", "2468").statusCode());
+        assertEquals(
+                429,
+                listener.post("/api/join", "call=1000&secret=link-secret").statusCode(),
+                "a short secret can be guessed");
+        for (String guess : List.of("call=1000&passcode=2468", "call=88412207&passcode=open")) {
+            assertEquals(
+                    404,
+                    listener.post("/api/join", guess + "&secret=" + secret).statusCode(),
+                    "a link does not carry a guess past the limit");
+        }
+        for (String path : List.of("/api/join/lookup", "/api/join")) {
+            assertEquals(200, listener.post(path, "call=2000&secret=" + secret).statusCode());
+        }
     }
 
     @Test
@@ -238,7 +273,7 @@ final class JoinRouteTest {
         for (int i = 0; i < CallRates.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
             assertEquals(
                     404,
-                    listener.post("/api/join/lookup", "call=100" + i % 2 + "&secret=wrong")
+                    listener.post("/api/join/lookup", "call=100" + i % 2 + "&secret=wrong" + i)
                             .statusCode());
         }
         assertEquals(429, join("1000", "").statusCode());
