@@ -36,6 +36,7 @@ final class AccountImport {
     private final DeletedAccountTombstones deletedNames;
     private final KeyDerivation derivation;
     private final ImportFile file;
+    private final ReplacedPasswordStore replacedPasswords;
     private final boolean passwords;
     private final int featureLevel;
     private final Predicate<ImportReport> shouldContinue;
@@ -62,6 +63,7 @@ final class AccountImport {
         this.deletedNames = deletedNames;
         this.derivation = derivation;
         this.file = file;
+        this.replacedPasswords = new ReplacedPasswordStore(tables, () -> featureLevel);
         this.passwords = passwords;
         this.featureLevel = featureLevel;
         this.shouldContinue = shouldContinue;
@@ -124,7 +126,10 @@ final class AccountImport {
                         && new ExternalAccountStore(tables).activeLink(row.key()) == null
                         && !new IdentityLinkStore(tables).isLinked(row.key())
                         && !hasPassword(row, account.password()))) {
-            batch.keys().put(account.jid(), derivation.derive(account.password()));
+            batch.keys()
+                    .put(
+                            account.jid(),
+                            derivation.deriveAfter(row == null ? List.of() : earlierKeys(row), account.password()));
             if (row != null && !isPassword(row, account.password())) {
                 batch.newPasswords().add(account.jid());
             }
@@ -139,6 +144,11 @@ final class AccountImport {
         ScramKeys keys = AlternateScramKeyStore.with(AccountRow.decode(row).keys(), tables, row.key());
         boolean hasAllForms = keys.alternate() != null || SaslPrep.of(password).equals(password);
         return keys.isComplete() && hasAllForms && KeyDerivation.matchesNow(keys.sha1(), password);
+    }
+
+    private List<ScramKeys> earlierKeys(Row row) {
+        return replacedPasswords.withCurrent(
+                row.key(), AlternateScramKeyStore.with(AccountRow.decode(row).keys(), tables, row.key()));
     }
 
     /** Returns whether this is the account's password, even if some of its keys are missing. */
@@ -164,6 +174,7 @@ final class AccountImport {
     /** Completes with false after a conflict. */
     private CompletionStage<Boolean> write(Batch batch) {
         Change.Builder change = Change.of();
+        Change.Builder oldKeys = Change.of();
         int fresh = 0;
         int changed = 0;
         // Counts the accounts that an earlier attempt has already written with the same SCRAM keys. A commit can take
@@ -188,6 +199,7 @@ final class AccountImport {
                 if (batch.newPasswords().contains(account.getKey())) {
                     new CredentialRevocations(tables).revokeAll(change, account.getKey());
                 }
+                replacedPasswords.add(oldKeys, account.getKey(), account.getValue(), earlierKeys(row));
                 changed++;
             }
         }
@@ -197,12 +209,14 @@ final class AccountImport {
             count(batch, nowAdded, nowUpdated);
             return CompletableFuture.completedFuture(true);
         }
-        return tables.commit(change.build()).thenApply(outcome -> {
-            if (outcome.applied()) {
-                count(batch, nowAdded, nowUpdated);
-            }
-            return outcome.applied();
-        });
+        return replacedPasswords
+                .commitBefore(oldKeys, () -> tables.commit(change.build()))
+                .thenApply(outcome -> {
+                    if (outcome.applied()) {
+                        count(batch, nowAdded, nowUpdated);
+                    }
+                    return outcome.applied();
+                });
     }
 
     /**

@@ -70,13 +70,9 @@ final class AccountUpdates {
                 Change.Builder change = revocation.apply(row.key());
                 return change == null
                         ? failed("this device has been logged out; log in again")
-
-                        // The old keys are submitted first, because the devices retry as soon as their sessions end.
-                        : replacedPasswords
-                                .write(row.key(), keys, earlier)
-                                .thenAcceptBoth(
-                                        replace(row, new AccountRow(admin, keys), external.unlink(change, row.key())),
-                                        (recorded, replaced) -> {});
+                        : replacedPasswords.commitBefore(
+                                replacedPasswords.add(Change.of(), row.key(), keys, earlier),
+                                () -> replace(row, new AccountRow(admin, keys), external.unlink(change, row.key())));
             });
         });
     }

@@ -2,9 +2,9 @@ package org.trestle.auth.accounts;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,28 +68,38 @@ final class ReplacedPasswordStore {
                 .toList();
     }
 
-    /** Stores the result of {@link #withCurrent}. This is a change of its own, because a full quota must not prevent a new password. */
-    CompletionStage<Void> write(String jid, ScramKeys current, List<ScramKeys> earlier) {
+    /** Adds the result of {@link #withCurrent} to a change for {@link #commitBefore}. */
+    Change.Builder add(Change.Builder change, String jid, ScramKeys current, List<ScramKeys> earlier) {
         List<ScramKeys> kept =
                 earlier.stream().filter(current::hasSaltsOf).limit(MAX_KEY_SETS).toList();
-        if (kept.isEmpty() && tables.get(TABLE, jid) == null) {
-            return CompletableFuture.completedFuture(null);
+        if (kept.isEmpty()) {
+            return tables.get(TABLE, jid) == null ? change : change.delete(TABLE, jid);
         }
-        Change.Builder change = kept.isEmpty()
-                ? Change.of().delete(TABLE, jid)
-                : Change.of().put(TABLE, jid, FORMAT.write(out -> {
-                    for (ScramKeys keys : kept) {
-                        keys.encode(out);
-                    }
-                }));
-        return tables.commit(change.build()).handle((outcome, failure) -> {
-            if (failure != null) {
-                LOG.warn(
-                        "logins with the old password of {} will count as guesses: {}",
-                        jid,
-                        FailureCauses.describe(FailureCauses.cause(failure)));
+        return change.put(TABLE, jid, FORMAT.write(out -> {
+            for (ScramKeys keys : kept) {
+                keys.encode(out);
             }
-            return null;
-        });
+        }));
+    }
+
+    /**
+     * Submits the old keys ahead of the new passwords, because the devices retry as soon as their sessions end. They are a
+     * change of their own, because a full quota must not prevent a new password.
+     */
+    <T> CompletionStage<T> commitBefore(Change.Builder oldKeys, Supplier<CompletionStage<T>> newPasswords) {
+        Change change = oldKeys.build();
+        if (change.ops().isEmpty()) {
+            return newPasswords.get();
+        }
+        return tables.commit(change)
+                .handle((outcome, failure) -> {
+                    if (failure != null) {
+                        LOG.warn(
+                                "cannot store replaced passwords, so logins with them will count as guesses: {}",
+                                FailureCauses.describe(FailureCauses.cause(failure)));
+                    }
+                    return true;
+                })
+                .thenCombine(newPasswords.get(), (done, result) -> result);
     }
 }

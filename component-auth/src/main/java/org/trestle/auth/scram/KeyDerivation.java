@@ -64,14 +64,16 @@ public class KeyDerivation implements AutoCloseable {
      * {@linkplain ScramKey#version version} must not become valid again.
      */
     public CompletionStage<ScramKeys> keysAfter(List<ScramKeys> earlier, String password) {
-        if (earlier.isEmpty()
-                || !earlier.get(0).all().stream()
-                        .allMatch(key -> key.iterations() == ITERATIONS && key.salt().length >= SALT_OCTETS)) {
-            return keys(password);
-        }
-        return submit(() -> indexOfNow(earlier, password) >= 0
-                ? derive(password)
-                : withAlternateNow(rederive(earlier.get(0), password), password));
+        return earlier.isEmpty() ? keys(password) : submit(() -> deriveAfter(earlier, password));
+    }
+
+    /** As {@link #keysAfter}, on the calling thread, which must not be an event loop. */
+    public ScramKeys deriveAfter(List<ScramKeys> earlier, String password) {
+        boolean keepsSalts = !earlier.isEmpty()
+                && earlier.get(0).all().stream()
+                        .allMatch(key -> key.iterations() == ITERATIONS && key.salt().length >= SALT_OCTETS)
+                && indexOfNow(earlier, password) < 0;
+        return keepsSalts ? withAlternateNow(rederive(earlier.get(0), password), password) : derive(password);
     }
 
     /** Returns the index of the first keys that {@linkplain #matches match}, or -1. All must have the same salts, so this takes as long as one check. */

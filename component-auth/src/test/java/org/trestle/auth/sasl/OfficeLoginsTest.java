@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -60,7 +61,7 @@ final class OfficeLoginsTest extends MechanismsHarness {
     void replacedPasswordsAreRefusedAndCostNoGuess(String mechanism) throws Exception {
         done(staff.add("bob@trestle.test", "first", false));
         done(staff.passwd("bob@trestle.test", "second"));
-        done(staff.passwd("bob@trestle.test", "third"));
+        done(staff.importAll("bob@trestle.test,third\n".getBytes(StandardCharsets.UTF_8), true, report -> true));
         for (int i = 0; i < 12; i++) {
             assertEquals(WRONG, condition(logIn(mechanism, "bob", i % 2 == 0 ? "first" : "second")));
         }
