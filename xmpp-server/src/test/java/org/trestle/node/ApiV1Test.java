@@ -25,6 +25,7 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.TestAdminAccounts;
+import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.turn.external.AdvertisedTurnServers;
@@ -247,7 +248,7 @@ final class ApiV1Test {
         create("serverAddress=10.0.0.2&type=cms&useShortTermCredentials=true&sharedSecret=a+long+shared+secret");
         create("serverAddress=10.0.0.3"); // unusable without credentials
         assertEquals(3, notifications.size());
-        ExtDiscoServiceProvider.Logins logins = offered.logins("alice@example.com", "");
+        ExtDiscoServiceProvider.Logins logins = offered.logins("alice@example.com", "", Principal.SERVER);
         assertEquals(
                 "192.0.2.1:3478/udp ours, 10.0.0.2:3478/tcp 1795318200:alice@example.com, "
                         + "10.0.0.2:3478/udp 1795318200:alice@example.com, turn.example.com:3478/udp u, "

@@ -124,6 +124,10 @@ final class LimitsPage {
         page.row("Limit", "What free identities can take", "What accounts keep");
         page.row("`sessions`", "70 % together, and 25 % from one network", "At least 20 %");
         page.row(
+                "`turn-allocations`",
+                "Their shares, by space but not by network. Static users, and credentials that other programs issue, count as call bridges.",
+                "At least 20 %");
+        page.row(
                 "`upload-storage`",
                 "Nothing; only registered accounts can upload",
                 "Each account's quota, until the total is reached");

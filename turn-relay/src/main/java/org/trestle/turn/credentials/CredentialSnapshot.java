@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 
 /**
  * An immutable snapshot of all TURN credentials. A change creates a new snapshot, which applies from the next request
@@ -117,11 +118,11 @@ public record CredentialSnapshot(
      * time-limited credentials are disabled.
      */
     public @Nullable IssuedCredentials issue(String name, Duration lifetime, Instant now) {
-        return issue(name, "", lifetime, now);
+        return issue(name, "", "", lifetime, now);
     }
 
-    /** Issues credentials that end with a login; see {@link TimeLimitedUsername#login}. */
-    public @Nullable IssuedCredentials issue(String name, String login, Duration lifetime, Instant now) {
+    /** Issues credentials with the login and the share of a {@link TimeLimitedUsername}. */
+    public @Nullable IssuedCredentials issue(String name, String login, String share, Duration lifetime, Instant now) {
         TurnRestSharedSecret newest = newest();
         if (newest == null || !timeLimited) {
             return null;
@@ -129,9 +130,15 @@ public record CredentialSnapshot(
         Instant expires = Instant.ofEpochSecond(now.plus(lifetime).getEpochSecond());
         Revocation last = revoked.get(name);
         String username =
-                new TimeLimitedUsername(expires, last == null ? 0 : last.generation(), name, login).username();
+                new TimeLimitedUsername(expires, last == null ? 0 : last.generation(), name, login, share).username();
         return new IssuedCredentials(
                 username, TimeLimitedUsername.password(newest.secret(), username), expires, newest.epoch());
+    }
+
+    /** Returns the {@link RelayShare} for new credentials of this user. */
+    public String shareOf(Principal user) {
+        TurnRestSharedSecret newest = newest();
+        return newest == null ? "" : RelayShare.of(user, newest);
     }
 
     /** Returns the key used to issue credentials, or null if there is none. */

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.relay.RelayCredentials;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.stun.LongTermKey;
@@ -73,7 +74,7 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
             var mismatch = now.mismatch(name, moment);
             return new UnknownUser(reason(mismatch.cause()), mismatch.message(), retired);
         }
-        return new KnownUser(name, account(now, name), validKeys, retired, Long.MAX_VALUE);
+        return new KnownUser(name, payer(now, name), validKeys, retired, Long.MAX_VALUE);
     }
 
     @Override
@@ -121,9 +122,9 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    private static String account(CredentialSnapshot snapshot, String name) {
+    private static Principal payer(CredentialSnapshot snapshot, String name) {
         TimeLimitedUsername limited = snapshot.users().containsKey(name) ? null : TimeLimitedUsername.parse(name);
-        return limited == null ? name : limited.name();
+        return limited == null ? Principal.component(name) : RelayShare.payerOf(limited);
     }
 
     private static RelayRefusal reason(CredentialRefusalCause cause) {

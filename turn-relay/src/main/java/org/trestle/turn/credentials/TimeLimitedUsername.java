@@ -16,17 +16,20 @@ import org.trestle.base.crypto.Hmac;
  * belongs to the name.
  *
  * <p>The name may be followed by {@code /login=} and a reference to the login that obtained the credentials. Only the
- * issuer can interpret that reference. Quotas and the revocation of a user apply to the name without it.
+ * issuer can interpret that reference. Quotas and the revocation of a user apply to the name without it. The
+ * reference may be followed by {@code /for=} and a {@link RelayShare}.
  *
  * @param generation 0 if the username contains no generation
  * @param login empty if the username refers to no login
+ * @param share empty if the user may use the whole relay
  */
-public record TimeLimitedUsername(Instant expiry, long generation, String name, String login) {
+public record TimeLimitedUsername(Instant expiry, long generation, String name, String login, String share) {
     private static final int MAX_DIGITS = 12;
     private static final String LOGIN_MARKER = "/login=";
+    private static final String SHARE_MARKER = "/for=";
 
     public TimeLimitedUsername(Instant expiry, long generation, String name) {
-        this(expiry, generation, name, "");
+        this(expiry, generation, name, "", "");
     }
 
     /** Parses a username. Returns null if it is not time-limited. */
@@ -41,11 +44,19 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
         }
         String name = colon < 0 ? "" : username.substring(colon + 1);
         int marker = name.lastIndexOf(LOGIN_MARKER);
+        String[] loginAndShare =
+                (marker < 0 ? "" : name.substring(marker + LOGIN_MARKER.length())).split(SHARE_MARKER, 2);
         return new TimeLimitedUsername(
                 Instant.ofEpochSecond(expiry),
                 generation,
                 marker < 0 ? name : name.substring(0, marker),
-                marker < 0 ? "" : name.substring(marker + LOGIN_MARKER.length()));
+                loginAndShare[0],
+                loginAndShare.length > 1 ? loginAndShare[1] : "");
+    }
+
+    /** Returns the login in a text from a relay of release 1.1, which takes the share for a part of the login. */
+    public static String withoutShare(String login) {
+        return login.split(SHARE_MARKER, 2)[0];
     }
 
     /** Parses a decimal number. Returns a negative value if the text is not a number or has too many digits. */
@@ -67,7 +78,8 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
     /** Returns the value of the USERNAME attribute. */
     public String username() {
         return expiry.getEpochSecond() + (generation == 0 ? "" : ";" + generation) + ":" + name
-                + (login.isEmpty() ? "" : LOGIN_MARKER + login);
+                + (login.isEmpty() && share.isEmpty() ? "" : LOGIN_MARKER + login)
+                + (share.isEmpty() ? "" : SHARE_MARKER + share);
     }
 
     /** Derives the password from {@code secret}. */

@@ -3,21 +3,22 @@ package org.trestle.turn.policy;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.relay.BandwidthLimiter;
 import org.trestle.turn.relay.PerAddressLimiter;
 import org.trestle.turn.relay.RelayQuotas;
 import org.trestle.turn.relay.RelayRefusal;
 
 /**
- * Enforces the allocation and bandwidth quotas of accounts and client addresses. An entry exists only while its account
- * or address has an allocation. Thread-safe.
+ * Enforces the allocation and bandwidth quotas of accounts and client addresses. The total is divided like
+ * any other budget. An entry exists only while its account or address has an allocation. Thread-safe.
  */
 public final class AccountQuotas implements RelayQuotas {
     private final Limits limits;
-    private final AtomicInteger total = new AtomicInteger();
+    private final BudgetShares total;
     private final Map<String, Account> accounts = new ConcurrentHashMap<>();
     private final PerAddressLimiter perAddress;
     private final @Nullable BandwidthLimiter totalBandwidth;
@@ -53,38 +54,38 @@ public final class AccountQuotas implements RelayQuotas {
 
     public AccountQuotas(Limits limits) {
         this.limits = limits;
+        this.total = BudgetShares.withoutMetrics(limits.allocations());
         this.perAddress = new PerAddressLimiter(limits.perAddress());
         this.totalBandwidth = BandwidthLimiter.of(limits.bytes());
     }
 
     @Override
-    public @Nullable RelayRefusal acquire(String account, TransportAddress client) {
-        if (total.incrementAndGet() > limits.allocations()) {
-            total.decrementAndGet();
+    public @Nullable RelayRefusal acquire(Principal account, TransportAddress client) {
+        if (!total.tryAcquire(account, 1)) {
             return RelayRefusal.TOTAL_QUOTA;
         }
         if (!perAddress.tryAcquire(client)) {
-            total.decrementAndGet();
+            total.release(account, 1);
             return RelayRefusal.ADDRESS_QUOTA;
         }
         boolean[] acquired = new boolean[1];
-        accounts.compute(account, (name, before) -> {
+        accounts.compute(account.name(), (name, before) -> {
             Account now = before == null ? new Account(0, BandwidthLimiter.of(limits.bytesPerAccount())) : before;
             acquired[0] = now.allocations() < limits.perAccount();
             return acquired[0] ? now.with(now.allocations() + 1) : before;
         });
         if (!acquired[0]) {
             perAddress.release(client);
-            total.decrementAndGet();
+            total.release(account, 1);
             return RelayRefusal.USER_QUOTA;
         }
         return null;
     }
 
     @Override
-    public void release(String account, TransportAddress client) {
-        accounts.computeIfPresent(account, (name, before) -> {
-            total.decrementAndGet();
+    public void release(Principal account, TransportAddress client) {
+        accounts.computeIfPresent(account.name(), (name, before) -> {
+            total.release(account, 1);
             perAddress.release(client);
             return before.allocations() > 1 ? before.with(before.allocations() - 1) : null;
         });
@@ -103,7 +104,7 @@ public final class AccountQuotas implements RelayQuotas {
 
     /** Returns the current number of allocations of all accounts. */
     public int total() {
-        return total.get();
+        return (int) total.budget().used();
     }
 
     /** Returns the number of client addresses that currently have an allocation. */

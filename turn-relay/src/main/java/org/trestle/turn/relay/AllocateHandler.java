@@ -3,6 +3,7 @@ package org.trestle.turn.relay;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.AddressFamily;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.ErrorCode;
 import org.trestle.turn.stun.StunWriter;
@@ -140,11 +141,11 @@ final class AllocateHandler {
     }
 
     private void allocate(AuthenticatedRequest request, AllocateRequest parsed) {
-        String account = request.proof().user().account();
+        Principal account = request.proof().user().payer();
         TransportAddress client = request.leg().fiveTuple().client();
         PortReservations.ClaimedSocket reserved = null;
         if (parsed.hasToken) {
-            reserved = reserved(request, account);
+            reserved = reserved(request, account.name());
             if (reserved == null) {
                 answers.refuse(request, RelayRefusal.RESERVATION_GONE, "");
                 return;
@@ -259,7 +260,7 @@ final class AllocateHandler {
      * reservation counts against the user's quota like an allocation, so that one user cannot reserve all ports.
      */
     private @Nullable RelayRefusal openPair(Allocation allocation, AddressFamily family) {
-        String account = allocation.user().account();
+        Principal account = allocation.user().payer();
         TransportAddress client = allocation.openedFrom();
         RelayRefusal full = dependencies.quotas().acquire(account, client);
         if (full != null) {

@@ -95,7 +95,7 @@ final class AllocationTable {
         endpoints.close(allocation.ipv6);
         endpoints.close(allocation.listener);
         detach(allocation);
-        dependencies.quotas().release(allocation.user().account(), allocation.openedFrom());
+        dependencies.quotas().release(allocation.user().payer(), allocation.openedFrom());
         counters.add(Count.ALLOCATIONS_NOW, -1);
         counters.add(allocation.leg.fiveTuple().transport(), -1);
         dependencies.events().closed(last, reason);

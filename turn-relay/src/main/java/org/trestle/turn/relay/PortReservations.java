@@ -7,6 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.AddressFamily;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 
 /**
  * The ports reserved for a later Allocate request (RFC 8656 section 7.2, EVEN-PORT with the R bit). The first byte of a
@@ -27,7 +28,11 @@ final class PortReservations {
      * @param clientAddress the address whose quota it counts against
      */
     private record Reservation(
-            RelaySocket socket, AddressFamily family, String owner, TransportAddress clientAddress, long expiresAt) {}
+            RelaySocket socket,
+            AddressFamily family,
+            Principal owner,
+            TransportAddress clientAddress,
+            long expiresAt) {}
 
     /** A previously reserved socket that an Allocate request has claimed with its RESERVATION-TOKEN. */
     record ClaimedSocket(RelaySocket socket, AddressFamily family) {}
@@ -43,7 +48,7 @@ final class PortReservations {
      * Reserves {@code socket} for a later Allocate request and returns the RESERVATION-TOKEN. The caller must already
      * have charged one allocation to the quotas of {@code account} and {@code client}.
      */
-    long reserve(RelaySocket socket, AddressFamily family, String account, TransportAddress client, long now) {
+    long reserve(RelaySocket socket, AddressFamily family, Principal account, TransportAddress client, long now) {
         long token = (long) index << 56 | random.nextLong() >>> 8;
         byToken.put(token, new Reservation(socket, family, account, client, now + LIFETIME_NANOS));
         return token;
@@ -61,11 +66,13 @@ final class PortReservations {
     @Nullable
     ClaimedSocket claim(long token, String account, long now) {
         Reservation found = byToken.get(token);
-        if (found == null || found.expiresAt() - now <= 0 || !found.owner().equals(account)) {
+        if (found == null
+                || found.expiresAt() - now <= 0
+                || !found.owner().name().equals(account)) {
             return null;
         }
         byToken.remove(token);
-        quotas.release(account, found.clientAddress());
+        quotas.release(found.owner(), found.clientAddress());
         return new ClaimedSocket(found.socket(), found.family());
     }
 

@@ -2,6 +2,7 @@ package org.trestle.turn.relay;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.stun.PasswordAlgorithm;
 
 /**
@@ -48,20 +49,24 @@ public interface RelayCredentials {
      *
      * @param username the value of USERNAME; the allocation belongs to this name, and requests with another name get
      *     441
-     * @param account the account to which quotas apply, for example the username without its expiry
+     * @param payer the principal to which quotas apply; its name is, for example, the username without its expiry
      * @param keys the valid keys in the order in which they are tried, most likely first
      * @param retired keys that are no longer valid but can explain a refusal, each with its reason
      * @param expiresAtMillis the wall clock time in milliseconds at which allocations with this credential must end;
      *     {@link Long#MAX_VALUE} if they may be refreshed for as long as the credential is known
      */
-    record KnownUser(String username, String account, List<Key> keys, List<RetiredKey> retired, long expiresAtMillis)
+    record KnownUser(String username, Principal payer, List<Key> keys, List<RetiredKey> retired, long expiresAtMillis)
             implements LookupResult {
         /**
          * Returns a user whose credential has expired. Such a user may keep using existing allocations, but may not
          * create anything that counts against a quota.
          */
         static KnownUser expired(String username, Key key) {
-            return new KnownUser(username, username, List.of(key), List.of(), Long.MAX_VALUE);
+            return new KnownUser(username, Principal.component(username), List.of(key), List.of(), Long.MAX_VALUE);
+        }
+
+        public String account() {
+            return payer.name();
         }
     }
 

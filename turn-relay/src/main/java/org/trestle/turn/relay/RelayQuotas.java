@@ -2,6 +2,7 @@ package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 
 /** The quotas per account and in total. All event loops share one instance. Thread-safe and non-blocking. */
 public interface RelayQuotas {
@@ -14,10 +15,10 @@ public interface RelayQuotas {
      *     {@link RelayRefusal#TOTAL_QUOTA}, and nothing was acquired
      */
     @Nullable
-    RelayRefusal acquire(String account, TransportAddress client);
+    RelayRefusal acquire(Principal account, TransportAddress client);
 
     /** Releases the quota that {@link #acquire} acquired for the same account and client. */
-    void release(String account, TransportAddress client);
+    void release(Principal account, TransportAddress client);
 
     /** Returns the bandwidth limiter that all allocations of {@code account} share, or null if there is no limit. */
     @Nullable

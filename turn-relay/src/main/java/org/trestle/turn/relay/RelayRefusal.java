@@ -43,7 +43,9 @@ public enum RelayRefusal {
             "the client's address has reached the allocation quota "
                     + "(trestle.turn.quotas.allocations-per-address raises this)"),
     NO_PORTS(ErrorCode.INSUFFICIENT_CAPACITY, "no free relay port"),
-    TOTAL_QUOTA(ErrorCode.INSUFFICIENT_CAPACITY, "the relay has reached the total allocation quota"),
+    TOTAL_QUOTA(
+            ErrorCode.INSUFFICIENT_CAPACITY,
+            "the relay has reached the total allocation quota, or this user's share of it"),
     TOO_MANY_PERMISSIONS(
             ErrorCode.INSUFFICIENT_CAPACITY, "the allocation has reached the limit of permissions or channels"),
     RESERVATION_GONE(ErrorCode.INSUFFICIENT_CAPACITY, "the port reservation has expired or does not exist"),

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.policy.AccountQuotas;
 import org.trestle.turn.relay.AlternateServers;
 import org.trestle.turn.relay.NonceSecret;
@@ -127,7 +128,8 @@ final class TestRelay implements AutoCloseable {
 
     /** Knows one user. */
     private static final class OneUser implements RelayCredentials {
-        private final KnownUser known = new KnownUser(USER, USER, List.of(new Password()), List.of(), Long.MAX_VALUE);
+        private final KnownUser known =
+                new KnownUser(USER, Principal.component(USER), List.of(new Password()), List.of(), Long.MAX_VALUE);
 
         @Override
         public LookupResult byName(byte[] username) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.relay.RelayRefusal;
 
 final class AccountQuotasTest {
@@ -18,14 +19,14 @@ final class AccountQuotasTest {
 
     @Test
     void exceedingTheAccountQuotaIsRefusedAndReservesNothing() {
-        assertNull(quotas.acquire("alice", CLIENT));
-        assertNull(quotas.acquire("alice", CLIENT));
-        assertEquals(RelayRefusal.USER_QUOTA, quotas.acquire("alice", CLIENT));
-        assertNull(quotas.acquire("bob", CLIENT));
-        assertEquals(RelayRefusal.TOTAL_QUOTA, quotas.acquire("carol", CLIENT));
+        assertNull(quotas.acquire(Principal.component("alice"), CLIENT));
+        assertNull(quotas.acquire(Principal.component("alice"), CLIENT));
+        assertEquals(RelayRefusal.USER_QUOTA, quotas.acquire(Principal.component("alice"), CLIENT));
+        assertNull(quotas.acquire(Principal.component("bob"), CLIENT));
+        assertEquals(RelayRefusal.TOTAL_QUOTA, quotas.acquire(Principal.component("carol"), CLIENT));
         assertEquals(Map.of("alice", 2, "bob", 1), quotas.byAccount());
-        quotas.release("alice", CLIENT);
-        assertNull(quotas.acquire("carol", CLIENT));
+        quotas.release(Principal.component("alice"), CLIENT);
+        assertNull(quotas.acquire(Principal.component("carol"), CLIENT));
         assertEquals(3, quotas.total());
     }
 
@@ -33,38 +34,38 @@ final class AccountQuotasTest {
     @Test
     void exceedingTheAddressQuotaIsRefusedAndReservesNothing() {
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(10, 2, 2, 0, 0));
-        assertNull(quotas.acquire("alice", CLIENT));
-        assertNull(quotas.acquire("bob", CLIENT.withPort(2)));
-        assertEquals(RelayRefusal.ADDRESS_QUOTA, quotas.acquire("carol", CLIENT.withPort(3)));
-        assertNull(quotas.acquire("carol", OTHER));
+        assertNull(quotas.acquire(Principal.component("alice"), CLIENT));
+        assertNull(quotas.acquire(Principal.component("bob"), CLIENT.withPort(2)));
+        assertEquals(RelayRefusal.ADDRESS_QUOTA, quotas.acquire(Principal.component("carol"), CLIENT.withPort(3)));
+        assertNull(quotas.acquire(Principal.component("carol"), OTHER));
         assertEquals(3, quotas.total());
         assertEquals(Map.of("alice", 1, "bob", 1, "carol", 1), quotas.byAccount());
-        quotas.release("bob", CLIENT.withPort(2));
-        assertNull(quotas.acquire("carol", CLIENT));
-        quotas.release("alice", CLIENT);
-        quotas.release("carol", CLIENT);
-        quotas.release("carol", OTHER);
+        quotas.release(Principal.component("bob"), CLIENT.withPort(2));
+        assertNull(quotas.acquire(Principal.component("carol"), CLIENT));
+        quotas.release(Principal.component("alice"), CLIENT);
+        quotas.release(Principal.component("carol"), CLIENT);
+        quotas.release(Principal.component("carol"), OTHER);
         assertEquals(0, quotas.addresses());
     }
 
     @Test
     void nothingIsLeftAfterManyCycles() {
         for (int i = 0; i < 10_000; i++) {
-            assertNull(quotas.acquire("user" + i, CLIENT));
-            quotas.release("user" + i, CLIENT);
+            assertNull(quotas.acquire(Principal.component("user" + i), CLIENT));
+            quotas.release(Principal.component("user" + i), CLIENT);
         }
         assertEquals(0, quotas.total());
         assertEquals(Map.of(), quotas.byAccount());
-        quotas.release("nobody", CLIENT);
+        quotas.release(Principal.component("nobody"), CLIENT);
         assertEquals(0, quotas.total());
     }
 
     @Test
     void theAllocationsOfAnAccountShareItsBandwidth() {
-        assertNull(quotas.acquire("alice", CLIENT));
+        assertNull(quotas.acquire(Principal.component("alice"), CLIENT));
         var bucket = quotas.bandwidth("alice");
         assertNotNull(bucket);
-        assertNull(quotas.acquire("alice", CLIENT));
+        assertNull(quotas.acquire(Principal.component("alice"), CLIENT));
         assertSame(bucket, quotas.bandwidth("alice"));
         assertNull(quotas.bandwidth("bob"));
         assertNull(quotas.totalBandwidth());

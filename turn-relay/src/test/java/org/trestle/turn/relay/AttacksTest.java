@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.IpNetwork;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.policy.AccountQuotas;
 import org.trestle.turn.policy.PeerRules;
 import org.trestle.turn.stun.AttributeType;
@@ -425,7 +426,7 @@ final class AttacksTest {
         long expiry = sim.clock.epochMillis() + 100_000;
         RelayCredentials.KnownUser user = new RelayCredentials.KnownUser(
                 "frank",
-                "frank",
+                Principal.component("frank"),
                 List.of(new FakeCredentials.Password("epoch 1", "frank", "pw")),
                 List.of(),
                 expiry + 600_000);

@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.MessageIntegrity;
@@ -263,7 +264,7 @@ final class AuthenticationTest {
                 "carol",
                 new RelayCredentials.KnownUser(
                         "carol",
-                        "carol",
+                        Principal.component("carol"),
                         List.of(now),
                         List.of(new RelayCredentials.RetiredKey(old, RelayRefusal.RETIRED_KEY, "key epoch 6 of 7")),
                         Long.MAX_VALUE));
@@ -306,7 +307,9 @@ final class AuthenticationTest {
                     .map(gone -> new RelayCredentials.RetiredKey(
                             new FakeCredentials.Password("old", name, "old"), gone.reason(), gone.detail()))
                     .toList();
-            sim.credentials.users.put(name, new RelayCredentials.KnownUser(name, known, keys, retired, Long.MAX_VALUE));
+            sim.credentials.users.put(
+                    name,
+                    new RelayCredentials.KnownUser(name, Principal.component(known), keys, retired, Long.MAX_VALUE));
         }
         SimTurnClient client = sim.client().as(name, password);
         StunResponse reply = client.allocate();

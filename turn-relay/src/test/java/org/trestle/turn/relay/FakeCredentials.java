@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.PasswordAlgorithm;
 
@@ -32,7 +33,7 @@ final class FakeCredentials implements RelayCredentials {
         List<Key> keys = Arrays.stream(passwords)
                 .<Key>map(password -> new Password("key", name, password))
                 .toList();
-        users.put(name, new KnownUser(name, name, keys, List.of(), Long.MAX_VALUE));
+        users.put(name, new KnownUser(name, Principal.component(name), keys, List.of(), Long.MAX_VALUE));
         return this;
     }
 

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
@@ -34,7 +35,7 @@ public final class FakeServices implements ExtDiscoServiceProvider {
     }
 
     @Override
-    public Logins logins(String name, String loginReference) {
+    public Logins logins(String name, String loginReference, Principal payer) {
         Login all = login(name);
         return service -> service.equals(WITH_ITS_OWN) ? new Login("everybody", "secret", null) : all;
     }

@@ -39,6 +39,11 @@ public final class BudgetShares {
         }
     }
 
+    /** Divides a limit whose use and refusals the caller publishes itself. */
+    public static BudgetShares withoutMetrics(long limit) {
+        return new BudgetShares(new ResourceBudget(limit));
+    }
+
     /** Charges the amount if the principal's share has room. Otherwise records a refusal and returns false. */
     public boolean tryAcquire(Principal principal, long amount) {
         if (!isWithinShare(principal, amount)) {

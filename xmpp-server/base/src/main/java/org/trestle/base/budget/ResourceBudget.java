@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the use of one resource against a node-wide limit. Thread-safe.
@@ -20,7 +21,7 @@ public final class ResourceBudget {
 
     private final AtomicLong used = new AtomicLong();
     private volatile long limit;
-    private final Counter refused;
+    private final @Nullable Counter refused;
 
     public ResourceBudget(LimitedResource resource, long limit, MeterRegistry registry) {
         if (limit <= 0) {
@@ -28,6 +29,11 @@ public final class ResourceBudget {
         }
         this.limit = limit;
         this.refused = observe(resource, used::get, this::limit, registry);
+    }
+
+    ResourceBudget(long limit) {
+        this.limit = limit;
+        this.refused = null;
     }
 
     /**
@@ -98,7 +104,9 @@ public final class ResourceBudget {
 
     /** Records that the caller refused a request or shed a consumer because of this budget, which raises its alarm. */
     public void recordRefusal() {
-        refused.increment();
+        if (refused != null) {
+            refused.increment();
+        }
     }
 
     public long used() {

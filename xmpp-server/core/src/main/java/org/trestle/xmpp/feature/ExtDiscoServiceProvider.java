@@ -3,6 +3,7 @@ package org.trestle.xmpp.feature;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.ListenerRegistration;
 
 /** Services outside XMPP that connected entities may use, such as TURN relays (XEP-0215). Thread-safe. */
@@ -59,8 +60,9 @@ public interface ExtDiscoServiceProvider {
      * Issues new credentials for each service. Services that can check it end them when the session's login is revoked.
      *
      * @param loginReference identifies that login, as {@link FeatureServices#loginReference} does; or empty
+     * @param payer decides which share of a relay the credentials may use; see {@link FeatureServices#relayPayer}
      */
-    default Logins logins(String name, String loginReference) {
+    default Logins logins(String name, String loginReference, Principal payer) {
         Login all = login(name);
         return service -> all;
     }

@@ -94,6 +94,14 @@ public record FeatureServices(
                 : accounts.revocations().reference(address.bare().toString(), currentCredential(address));
     }
 
+    /**
+     * Returns the principal whose share of a relay this address uses. Below feature level 8 that is the server, because some
+     * relays would refuse credentials that name a share.
+     */
+    public Principal relayPayer(Jid address) {
+        return cluster.level() < Cluster.LEVEL_READ_CONDITIONS ? Principal.SERVER : principalOf(address);
+    }
+
     private LoginCredential currentCredential(Jid address) {
         if (localSession(address) instanceof UserSession session
                 && session.loop().inEventLoop()) {

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.crypto.Hmac;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
@@ -46,6 +47,7 @@ public final class EdgeCredentials {
             CredentialSnapshot cluster,
             String user,
             String loginReference,
+            Principal payer,
             Duration lifetime,
             Instant now) {
         TurnRestSharedSecret newest = cluster.newest();
@@ -61,7 +63,7 @@ public final class EdgeCredentials {
         String login = loginReference.isEmpty()
                 ? ""
                 : new EdgeLoginCipher(edge).encrypt(new EdgeLoginCipher.Login(user, loginReference));
-        return forEdge(edge, relevant).issue(pseudonym(edge, user), login, lifetime, now);
+        return forEdge(edge, relevant).issue(pseudonym(edge, user), login, cluster.shareOf(payer), lifetime, now);
     }
 
     private static TurnRestSharedSecret derive(EdgeRecord edge, TurnRestSharedSecret key) {

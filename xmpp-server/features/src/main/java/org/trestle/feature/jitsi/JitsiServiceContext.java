@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.jitsi.token.TokenAccessPolicy;
@@ -88,6 +89,10 @@ public final class JitsiServiceContext {
     /** Returns the reference to the login with which the participant's TURN credentials end. */
     public String loginReference(Jid participant) {
         return context.services().loginReference(participant);
+    }
+
+    public Principal relayPayer(Jid participant) {
+        return context.services().relayPayer(participant);
     }
 
     /**

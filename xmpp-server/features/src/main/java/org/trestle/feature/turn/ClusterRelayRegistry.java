@@ -25,6 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.address.TransportAddress;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
@@ -456,17 +457,19 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
 
     /** Issues credentials for {@code name} with the given lifetime, or returns null if none can be issued now. */
     public @Nullable Login login(String name, Duration lifetime) {
-        return login(name, "", lifetime);
+        return login(name, "", Principal.SERVER, lifetime);
     }
 
     @Override
-    public Logins logins(String name, String loginReference) {
-        Login all = login(name, loginReference, tables.lifetime());
+    public Logins logins(String name, String loginReference, Principal payer) {
+        Login all = login(name, loginReference, payer, tables.lifetime());
         return service -> all;
     }
 
-    private @Nullable Login login(String name, String loginReference, Duration lifetime) {
-        IssuedCredentials issued = tables.credentials().issue(name, loginReference, lifetime, timers.now());
+    private @Nullable Login login(String name, String loginReference, Principal payer, Duration lifetime) {
+        CredentialSnapshot credentials = tables.credentials();
+        IssuedCredentials issued =
+                credentials.issue(name, loginReference, credentials.shareOf(payer), lifetime, timers.now());
         return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());
     }
 

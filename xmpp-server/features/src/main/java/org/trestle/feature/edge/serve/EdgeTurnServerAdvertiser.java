@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Placement;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
@@ -121,10 +122,10 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
      * the nodes' relays, because that server may be an edge proxy, which must never receive them.
      */
     @Override
-    public Logins logins(String name, String loginReference) {
+    public Logins logins(String name, String loginReference, Principal payer) {
         Map<Service, LinkState> edges = ofEdges();
         Set<Service> otherServices = Set.copyOf(others().services());
-        Logins otherLogins = others().logins(name, loginReference);
+        Logins otherLogins = others().logins(name, loginReference, payer);
         Instant now = parts.clock().get();
         return service -> {
             LinkState link = edges.get(service);
@@ -133,12 +134,13 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
             }
             EdgeRecord edge = link.edge();
             // An older edge would take the login for a part of the pseudonym, and miss a revocation of the user.
-            String login = parts.links().checksLogins(edge.name()) ? loginReference : "";
+            boolean checksLogins = parts.links().checksLogins(edge.name());
             IssuedCredentials issued = EdgeCredentials.issue(
                     edge,
                     parts.credentials().get(),
                     name,
-                    login,
+                    checksLogins ? loginReference : "",
+                    checksLogins ? payer : Principal.SERVER,
                     parts.lifetime().get(),
                     now);
             return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());

@@ -40,7 +40,8 @@ record MetadataOnJoinSender(RoomMetadataService service, JitsiServiceContext mee
 
     private void services(JsonGenerator json, Jid participant) throws IOException {
         ExtDiscoServiceProvider offered = meetings.services(participant);
-        var logins = offered.logins(participant.bare().toString(), meetings.loginReference(participant));
+        var logins = offered.logins(
+                participant.bare().toString(), meetings.loginReference(participant), meetings.relayPayer(participant));
         json.writeArrayFieldStart("services");
         for (Service each : offered.services()) {
             Login login = each.type().equals("stun") ? null : logins.of(each);

@@ -168,6 +168,10 @@ public final class ExtDiscoFeature implements Feature {
     /** Issues credentials for the requester's bare JID. {@link #allowed} has verified that the request has a sender. */
     private static Logins logins(FeatureContext context, Side side, IqRequest request) {
         Jid from = Objects.requireNonNull(request.iq().from());
-        return side.services().logins(from.bare().toString(), context.services().loginReference(from));
+        return side.services()
+                .logins(
+                        from.bare().toString(),
+                        context.services().loginReference(from),
+                        context.services().relayPayer(from));
     }
 }

@@ -165,7 +165,9 @@ final class ServiceUpdatePusher {
 
     private void push(Subscriber subscribe, Changes changes) {
         var logins = services.logins(
-                subscribe.requester().bare().toString(), context.services().loginReference(subscribe.requester()));
+                subscribe.requester().bare().toString(),
+                context.services().loginReference(subscribe.requester()),
+                context.services().relayPayer(subscribe.requester()));
         List<Element> elements = new ArrayList<>();
         describe(elements, subscribe, changes.added(), logins, "add");
         describe(elements, subscribe, changes.modified(), logins, "modify");

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
 import org.trestle.turn.credentials.CredentialSnapshot;
@@ -68,8 +69,8 @@ public final class AdvertisedTurnServers implements ExtDiscoServiceProvider {
     }
 
     @Override
-    public Logins logins(String name, String loginReference) {
-        Logins ownLogins = own.logins(name, loginReference);
+    public Logins logins(String name, String loginReference, Principal payer) {
+        Logins ownLogins = own.logins(name, loginReference, payer);
         List<Service> oursToo = own.services();
         Map<Service, ExternalTurnServer> foreign = new HashMap<>(byService());
         foreign.keySet().removeAll(oursToo);

@@ -57,7 +57,7 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
                     "user-quota"),
             new Limit(
                     "trestle.turn.quotas.allocations",
-                    "relay allocations",
+                    "relay allocations beyond the total, or beyond the share of guests, anonymous users or accounts",
                     List.of("turn.refused"),
                     "cause",
                     "total-quota"),
