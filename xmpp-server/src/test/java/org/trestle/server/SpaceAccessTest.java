@@ -1,6 +1,7 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.feature.calls.SpaceFixture.await;
 import static org.trestle.server.HostedSpace.PASSCODE;
@@ -13,10 +14,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.calls.live.SpaceCredentialReplacer;
 import org.trestle.feature.calls.space.AccessMethod;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
+import org.trestle.protocol.call.CallProtocol;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.xml.Element;
 import org.trestle.server.HostedSpace.Person;
 
 /** Tests whom the access methods and the memberships of a space admit, with the real node and the real call bridge. */
@@ -80,5 +87,59 @@ final class SpaceAccessTest {
         await(hosted.spaces.removeOwners(other::equals));
         assertEquals(
                 List.of(), Objects.requireNonNull(hosted.spaces.find(space)).members());
+    }
+
+    @Test
+    void replacedCredentialsKeepTheSeatsButNeitherAdmitNorRevealTheNewOnes() throws Exception {
+        AccessMethod method =
+                await(access.addMethod(space, Map.of(MeetingSpaceField.CALL_ID, "2000"), "", Generate.NOTHING));
+        Person customer = hosted.person("customer");
+        Person leaver = hosted.person("leaver");
+        assertEquals("joined", customer.joinAsGuest());
+        assertEquals("ok", leaver.fetchTicket(HostedSpace.LINK));
+        hosted.heartbeat();
+        SpaceCredentialReplacer replacer =
+                new SpaceCredentialReplacer(hosted.node, hosted.cluster.timers::now, new SecureRandom());
+        for (int dismissals = 0; dismissals < 2; dismissals++) {
+            await(replacer.replace(space));
+            hosted.heartbeat();
+            assertFalse(customer.received().contains("<revoked"));
+        }
+
+        assertEquals("not-authorized", leaver.present());
+        for (String known : List.of(
+                "ticket='" + leaver.ticket + "'",
+                HostedSpace.LINK,
+                PASSCODE,
+                "call='2000'",
+                "call='2000' secret='" + method.get(MeetingSpaceField.SECRET) + "'")) {
+            assertEquals("not-authorized", leaver.join(known), known);
+        }
+        hosted.replaceBridge("cb2");
+        assertEquals("joined", customer.rejoin());
+        Stanza invitation = customer.ask(
+                Iq.Type.GET, Jid.of(customer.call), "<invitation" + HostedSpace.NS + " origin='https://example.com'/>");
+        assertEquals(
+                Element.parse("<invitation" + HostedSpace.NS + " name='Planning'/>"),
+                invitation.child("invitation", CallProtocol.NAMESPACE));
+
+        hosted.set(MeetingSpaceField.SECRET, "revoked-on-purpose");
+        hosted.heartbeat();
+        assertTrue(customer.received().contains("<revoked"));
+    }
+
+    @Test
+    void aFormerMemberLeavesTheRunningCallAlone() throws Exception {
+        List<Person> members = List.of(hosted.person("bob"), hosted.person("carol"));
+        for (Person member : members) {
+            await(access.addMember(space, member.name + "@" + TestCluster.DOMAIN));
+            assertEquals("joined", member.join("call='1000'"));
+        }
+        hosted.heartbeat();
+        await(access.removeMember(space, "bob@" + TestCluster.DOMAIN));
+        hosted.heartbeat();
+
+        assertTrue(members.get(0).received().contains("<revoked"));
+        assertEquals("joined", members.get(1).rejoin());
     }
 }

@@ -53,10 +53,10 @@ final class CallEntrance {
         if (!ticket.owner() && call.hasRemoved(ticket.account())) {
             return StanzaError.of(Condition.FORBIDDEN, "a moderator has removed you from this call");
         }
-        if (!call.rules().accepts(ticket.grant())) {
+        CallSeats.Entry seat = seats.find(ticket.nickname());
+        if (seat == null ? !call.rules().accepts(ticket.grant()) : !call.rules().keeps(seat.nickname, ticket.grant())) {
             return StanzaError.of(Condition.NOT_AUTHORIZED, "the link or the passcode is no longer valid");
         }
-        CallSeats.Entry seat = seats.find(ticket.nickname());
         boolean trusted = ticket.kind() == AdmissionTicket.Kind.REENTRY
                 && trustsReentryUntilNanos - nanoTime.getAsLong() > 0
                 && !call.hasEnded(ticket.nickname());

@@ -10,13 +10,17 @@ import org.trestle.protocol.xml.Element;
  *
  * @param admitsUsers whether users who have signed in skip the waiting room
  * @param grants the ways into the space that are open; null if the node runs an earlier release, which names none
+ * @param keptGrants the replaced grants that keep their seats, and admit nobody new
+ * @param revokedSeats the nicknames of the seats that end although others share their grant
  */
 record CallRules(
         boolean locked,
         boolean waitingRoom,
         boolean admitsUsers,
-        @Nullable List<String> grants) {
-    static final CallRules OPEN = new CallRules(false, false, false, null);
+        @Nullable List<String> grants,
+        List<String> keptGrants,
+        List<String> revokedSeats) {
+    static final CallRules OPEN = new CallRules(false, false, false, null, List.of(), List.of());
 
     /** Reads the {@code <call/>} element of a node's answer. */
     static CallRules of(Element claim) {
@@ -25,7 +29,18 @@ record CallRules(
                 "true".equals(claim.attribute("locked")),
                 "true".equals(claim.attribute("waiting-room")),
                 "true".equals(claim.attribute("admit-users")),
-                grants == null ? null : List.of(grants.split(" ", -1)));
+                grants == null ? null : words(grants),
+                words(claim.attribute("kept-grants")),
+                words(claim.attribute("revoked-seats")));
+    }
+
+    private static List<String> words(@Nullable String text) {
+        return text == null ? List.of() : List.of(text.split(" ", -1));
+    }
+
+    /** Returns whether an existing seat from this grant is still valid. */
+    boolean keeps(String nickname, String grant) {
+        return (accepts(grant) || keptGrants.contains(grant)) && !revokedSeats.contains(nickname);
     }
 
     /** Returns whether an admission from this grant is still valid. A node of an earlier release issues empty grants. */
@@ -39,10 +54,10 @@ record CallRules(
     }
 
     CallRules withLocked(boolean value) {
-        return new CallRules(value, waitingRoom, admitsUsers, grants);
+        return new CallRules(value, waitingRoom, admitsUsers, grants, keptGrants, revokedSeats);
     }
 
     CallRules withWaitingRoom(boolean value) {
-        return new CallRules(locked, value, admitsUsers, grants);
+        return new CallRules(locked, value, admitsUsers, grants, keptGrants, revokedSeats);
     }
 }

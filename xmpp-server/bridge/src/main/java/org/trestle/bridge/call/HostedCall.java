@@ -340,7 +340,7 @@ public final class HostedCall {
     void apply(CallRules next) {
         CallRules before = rules;
         rules = next;
-        seats.matching(seat -> !next.accepts(seat.grant)).forEach(seat -> end(seat, Departure.REVOKED));
+        seats.matching(seat -> !next.keeps(seat.nickname, seat.grant)).forEach(seat -> end(seat, Departure.REVOKED));
         if (next.locked() != before.locked()) {
             announce("locked", next.locked());
         }

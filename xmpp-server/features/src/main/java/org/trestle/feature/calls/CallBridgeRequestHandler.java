@@ -4,8 +4,11 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -172,7 +175,8 @@ final class CallBridgeRequestHandler {
         return host.build();
     }
 
-    private static Element.Builder claim(LiveCall call, AdmissionGrants grants) {
+    private Element.Builder claim(LiveCall call, AdmissionGrants grants) {
+        List<String> open = grants.all();
         List<Seat> seats = call.seating().seats();
         return Element.of("call", CallProtocol.NAMESPACE)
                 .attribute("id", call.id())
@@ -182,7 +186,29 @@ final class CallBridgeRequestHandler {
                 .attribute("admit-users", grants.space().admitsUsers() ? "true" : null)
                 .attribute("waiting", String.valueOf(call.seating().waiting()))
                 .attribute("seats", seats == null ? "unknown" : String.valueOf(seats.size()))
-                .attribute("grants", String.join(" ", grants.all()));
+                .attribute("grants", String.join(" ", open))
+                .attribute("kept-grants", joined(call.seating().kept().validWith(open)))
+                .attribute("revoked-seats", joined(seatsOfLeavers(call, grants)));
+    }
+
+    private static @Nullable String joined(List<String> words) {
+        return words.isEmpty() ? null : String.join(" ", words);
+    }
+
+    /** Returns the nicknames of the participants who have left the group or the members through which they were admitted. */
+    private List<String> seatsOfLeavers(LiveCall call, AdmissionGrants grants) {
+        List<@Nullable String> shared = Arrays.asList(grants.ownerGroup(), grants.member());
+        Map<String, String> accounts = new HashMap<>();
+        call.members().forEach(member -> accounts.put(member.connection().nickname(), member.account()));
+        return Objects.requireNonNullElse(call.seating().seats(), List.<Seat>of()).stream()
+                .filter(seat -> {
+                    String account = accounts.get(seat.nickname());
+                    return account != null
+                            && shared.contains(seat.grant())
+                            && grants.hasLeft(spaces, account, seat.grant());
+                })
+                .map(Seat::nickname)
+                .toList();
     }
 
     /**
@@ -209,7 +235,7 @@ final class CallBridgeRequestHandler {
         });
     }
 
-    private static Element state(LiveCall call, AdmissionGrants grants) {
+    private Element state(LiveCall call, AdmissionGrants grants) {
         Element.Builder claim = claim(call, grants);
         grants.invitationsByGrant().forEach(claim::child);
         for (Seat seat : Objects.requireNonNullElse(call.seating().seats(), List.<Seat>of())) {

@@ -56,9 +56,14 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
     }
 
     /** Returns the grant that all members of the space share. */
-    @Nullable
-    String member() {
+    public @Nullable String member() {
         return admitsMembers ? fingerprint("member", "") : null;
+    }
+
+    /** Returns whether an account has left the owning group or the members, whose shared grant has admitted it. */
+    public boolean hasLeft(MeetingSpaceStore spaces, String account, String grant) {
+        return !spaces.isOwner(space, account)
+                && (grant.equals(ownerGroup()) || (!space.members().contains(account) && grant.equals(member())));
     }
 
     public @Nullable String link() {
@@ -74,7 +79,7 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
 
     /** Returns the grant of a guest who enters the call ID and the passcode. */
     public @Nullable String guestByCallId() {
-        return policy.allowsIdEntry() && policy.resolveCoSpaceCallIds() ? byCallId("guest") : null;
+        return policy.admitsByCallId() ? byCallId("guest") : null;
     }
 
     public List<String> all() {

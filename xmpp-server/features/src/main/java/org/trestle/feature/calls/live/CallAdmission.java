@@ -140,7 +140,7 @@ public final class CallAdmission {
                     ? null
                     : "the secret in the link is wrong or has been replaced";
         }
-        if (user == null && !(rules.allowsIdEntry() && rules.resolveCoSpaceCallIds())) {
+        if (user == null && !rules.admitsByCallId()) {
             return "joining by call ID is turned off (\"space policy\")";
         }
         if (entrance.get(MeetingSpaceField.PASSCODE) == null
@@ -241,7 +241,7 @@ public final class CallAdmission {
         if (space == null || call == null || !call.id().equals(old.call())) {
             return CompletableFuture.completedFuture(new Denied(Reason.ENDED, "the call has ended"));
         }
-        String grant = renewedGrant(space, old);
+        String grant = renewedGrant(space, call.seating(), old);
         if (grant == null) {
             return CompletableFuture.completedFuture(
                     new Denied(Reason.CREDENTIALS, "the link, passcode or policy of the admission has changed"));
@@ -255,20 +255,19 @@ public final class CallAdmission {
     }
 
     /** Returns the grant of the ticket that replaces {@code old}, or null if the admission has been revoked. */
-    private @Nullable String renewedGrant(MeetingSpace space, AdmissionTicket old) {
+    private @Nullable String renewedGrant(MeetingSpace space, Seating seating, AdmissionTicket old) {
         AdmissionGrants grants = AdmissionGrants.of(spaces, space, policy.get());
         if (isOwner(space, old.account())) {
             return grants.ofOwner(old.account());
         }
-        if (old.grant().equals(grants.ownerGroup())) {
-            return null; // The account has left the group.
-        }
-        if (old.grant().equals(grants.member()) && !space.members().contains(old.account())) {
+        if (grants.hasLeft(spaces, old.account(), old.grant())) {
             return null;
         }
         boolean valid =
                 old.grant().isEmpty() ? grants.admitsNonMembers() : grants.all().contains(old.grant());
-        return valid ? old.grant() : null;
+        boolean kept = seating.hasSeat(old.nickname())
+                && seating.kept().validWith(grants.all()).contains(old.grant());
+        return valid || kept ? old.grant() : null;
     }
 
     private record Applicant(String account, String nickname, String grant, String network) {}

@@ -270,6 +270,7 @@ public record LiveCall(
                 out.writeBoolean(connection.audio());
                 out.writeBoolean(connection.video());
             }
+            seating.kept().write(out);
         });
     }
 
@@ -289,10 +290,10 @@ public record LiveCall(
                                 list(in, each -> each.readUTF()),
                                 in.available() == 0 ? Seating.UNKNOWN : Seating.read(in),
                                 in.available() == 0 ? "" : in.readUTF())
-                        .withConnectionsFrom(in));
+                        .withTrailingFieldsFrom(in));
     }
 
-    private LiveCall withConnectionsFrom(DataInputStream in) throws IOException {
+    private LiveCall withTrailingFieldsFrom(DataInputStream in) throws IOException {
         List<Member> complete = new ArrayList<>();
         for (Member member : members) {
             complete.add(member.with(
@@ -305,7 +306,18 @@ public record LiveCall(
                                     in.readBoolean())));
         }
         return new LiveCall(
-                id, space, bridge, started, lastUsed, locked, peak, complete, removed, presentAtLock, seating, site);
+                id,
+                space,
+                bridge,
+                started,
+                lastUsed,
+                locked,
+                peak,
+                complete,
+                removed,
+                presentAtLock,
+                seating.withKept(KeptGrants.read(in)),
+                site);
     }
 
     static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {

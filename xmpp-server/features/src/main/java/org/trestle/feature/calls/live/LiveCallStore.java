@@ -30,6 +30,7 @@ import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.RandomIds;
 import org.trestle.protocol.call.CallProtocol;
+import org.trestle.protocol.call.Seat;
 import org.trestle.xmpp.policy.DrainingSites;
 
 /**
@@ -195,6 +196,30 @@ public final class LiveCallStore {
     /** Applies a function to the current row of a call. Fails with {@link ErrorCategory#MISSING} if the call has ended. */
     public CompletionStage<LiveCall> update(LiveCall call, UnaryOperator<LiveCall> change) {
         return write(call.space(), current -> change.apply(same(call, current))).thenApply(Objects::requireNonNull);
+    }
+
+    /** Returns the writes that keep the seats of a space's call, if it has one, while these grants replace others. */
+    Change keepSeats(String space, List<String> before, List<String> after) {
+        Change change = plan(space, call -> {
+                    if (call == null) {
+                        return null;
+                    }
+                    Seating seating = call.seating();
+                    List<Seat> seats = Objects.requireNonNullElse(seating.seats(), List.of());
+                    return call.withSeating(
+                            seating.withKept(seating.kept().afterReplacement(before, after, seats)), clock.instant());
+                })
+                .change();
+        return change == null ? Change.of().build() : change;
+    }
+
+    /** Runs the listener on the apply thread when a call has ended. It must not block. */
+    ListenerRegistration onEnded(Consumer<LiveCall> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            if (before != null && after == null) {
+                listener.accept(LiveCall.decode(before.value()));
+            }
+        });
     }
 
     /** Passes each new state of a space's call to the listener, or null when it ends. The listener must not block. */

@@ -37,6 +37,7 @@ public final class RevokedGuestCleaner implements AutoCloseable {
     private final MeetingSpaceStore spaces;
     private final GuestPolicyStore policy;
     private final GuestAdmissionStore guests;
+    private final LiveCallStore calls;
     private final ClusterTask task;
     private final List<ListenerRegistration> subscriptions;
 
@@ -49,6 +50,7 @@ public final class RevokedGuestCleaner implements AutoCloseable {
         this.spaces = new MeetingSpaceStore(tables, new SecureRandom());
         this.policy = new GuestPolicyStore(tables);
         this.guests = new GuestAdmissionStore(tables);
+        this.calls = new LiveCallStore(cluster, timers::now, new SecureRandom());
         this.task = new ClusterTask(
                 cluster,
                 timers,
@@ -58,6 +60,11 @@ public final class RevokedGuestCleaner implements AutoCloseable {
         this.subscriptions = List.of(
                 spaces.onChanged(this::schedule),
                 policy.onChanged(this::schedule),
+                calls.onEnded(call -> {
+                    if (!call.seating().kept().equals(KeptGrants.NONE)) {
+                        schedule();
+                    }
+                }),
                 accounts.revocations().watch(account -> {
                     if (accounts.revocations().isBarred(account)) {
                         schedule();
@@ -99,7 +106,14 @@ public final class RevokedGuestCleaner implements AutoCloseable {
 
     private boolean isRevoked(GuestAdmissionStore.Origin origin, GuestPolicy rules) {
         MeetingSpace space = spaces.find(origin.space());
-        return space == null || !AdmissionGrants.of(spaces, space, rules).all().contains(origin.grant());
+        List<String> grants = space == null
+                ? List.of()
+                : AdmissionGrants.of(spaces, space, rules).all();
+        if (grants.contains(origin.grant())) {
+            return false;
+        }
+        LiveCall call = calls.inSpace(origin.space());
+        return call == null || !call.seating().kept().validWith(grants).contains(origin.grant());
     }
 
     @Override

@@ -13,22 +13,27 @@ import org.trestle.protocol.call.Seat;
  * @param seats the seats in the order of admission; null if a bridge or node of an earlier release wrote the call last
  * @param waiting the number of guests who are connected and wait for admission
  * @param waitingRoom whether a moderator has turned the waiting room on or off; null if the space's setting applies
+ * @param kept the replaced grants that keep their seats; {@link LiveCall} encodes them after its other fields
  */
 public record Seating(
-        @Nullable List<Seat> seats, int waiting, @Nullable Boolean waitingRoom) {
-    static final Seating EMPTY = new Seating(List.of(), 0, null);
-    static final Seating UNKNOWN = new Seating(null, 0, null);
+        @Nullable List<Seat> seats, int waiting, @Nullable Boolean waitingRoom, KeptGrants kept) {
+    static final Seating EMPTY = new Seating(List.of(), 0, null, KeptGrants.NONE);
+    static final Seating UNKNOWN = new Seating(null, 0, null, KeptGrants.NONE);
 
     public Seating {
         seats = seats == null ? null : List.copyOf(seats);
     }
 
     public Seating withSeats(@Nullable List<Seat> value, int waitingNow) {
-        return new Seating(value, waitingNow, waitingRoom);
+        return new Seating(value, waitingNow, waitingRoom, kept);
     }
 
     public Seating withWaitingRoom(boolean on) {
-        return new Seating(seats, waiting, on);
+        return new Seating(seats, waiting, on, kept);
+    }
+
+    Seating withKept(KeptGrants value) {
+        return new Seating(seats, waiting, waitingRoom, value);
     }
 
     boolean hasSeat(String nickname) {
@@ -52,6 +57,10 @@ public record Seating(
         boolean switched = in.readBoolean();
         boolean on = in.readBoolean();
         int waiting = in.readInt();
-        return new Seating(in.readBoolean() ? LiveCall.list(in, Seat::read) : null, waiting, switched ? on : null);
+        return new Seating(
+                in.readBoolean() ? LiveCall.list(in, Seat::read) : null,
+                waiting,
+                switched ? on : null,
+                KeptGrants.NONE);
     }
 }

@@ -40,6 +40,11 @@ public record GuestPolicy(
         return !idEntryMode.equals("disabled");
     }
 
+    /** Returns whether guests may join this server's spaces by call ID. */
+    public boolean admitsByCallId() {
+        return allowsIdEntry() && resolveCoSpaceCallIds;
+    }
+
     /** Returns all fields by name. The URL is empty if it is not set. */
     public Map<String, String> values() {
         Map<String, String> values = new LinkedHashMap<>();

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -289,10 +290,17 @@ public final class MeetingSpaceStore {
 
     /** Replaces a space with the result of a function, which may refuse with {@link MeetingSpaceException}. */
     CompletionStage<MeetingSpace> replace(String id, UnaryOperator<MeetingSpace> edit) {
+        return replaceWithRows(id, (before, change) -> edit.apply(before));
+    }
+
+    /** Like {@link #replace}, for an edit that adds writes of its own. */
+    CompletionStage<MeetingSpace> replaceWithRows(
+            String id, BiFunction<MeetingSpace, Change.Builder, MeetingSpace> edit) {
         return update(() -> {
             Row row = existing(id);
             MeetingSpace before = readable(row);
-            return replacement(Change.of(), before, edit.apply(before), row.version());
+            Change.Builder change = Change.of();
+            return replacement(change, before, edit.apply(before, change), row.version());
         });
     }
 

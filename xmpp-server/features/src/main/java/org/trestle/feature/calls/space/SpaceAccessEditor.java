@@ -5,11 +5,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.GuestAccounts;
 import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.protocol.jid.Jid;
@@ -26,6 +29,8 @@ public final class SpaceAccessEditor {
     static final int MAX_ACCESS_METHODS = 8;
 
     static final int MAX_MEMBERS = 200;
+
+    private static final int MIN_NEW_PASSCODE_DIGITS = 8;
 
     private final Cluster cluster;
     private final MeetingSpaceStore spaces;
@@ -71,6 +76,40 @@ public final class SpaceAccessEditor {
     public CompletionStage<?> deleteMethod(String space, String id) {
         return spaces.replace(
                 space, before -> before.withAccessMethods(minus(before.accessMethods(), existing(before, id))));
+    }
+
+    /**
+     * Replaces the links and passcodes of a space and of its access methods. A call ID keeps naming its space, so one that
+     * admits guests by itself gets a passcode.
+     *
+     * @param also takes the space before and after, and returns further writes for the same change
+     */
+    public CompletionStage<?> replaceCredentials(String space, BiFunction<MeetingSpace, MeetingSpace, Change> also) {
+        return spaces.replaceWithRows(space, (before, change) -> {
+            MeetingSpace after = before.withValues(withNewCredentials(before.values()))
+                    .withAccessMethods(before.accessMethods().stream()
+                            .map(method ->
+                                    new AccessMethod(method.id(), withNewCredentials(method.values()), method.scope()))
+                            .toList());
+            change.add(also.apply(before, after));
+            return after;
+        });
+    }
+
+    private Map<MeetingSpaceField, String> withNewCredentials(Map<MeetingSpaceField, String> before) {
+        Map<MeetingSpaceField, String> values = new HashMap<>(before);
+        values.put(MeetingSpaceField.SECRET, spaces.newSecret());
+        String passcode = before.getOrDefault(MeetingSpaceField.PASSCODE, "");
+        if (!passcode.isEmpty()
+                || (before.containsKey(MeetingSpaceField.CALL_ID)
+                        && new GuestPolicyStore(cluster.tables()).get().admitsByCallId())) {
+            values.put(
+                    MeetingSpaceField.PASSCODE,
+                    random.ints(Math.max(MIN_NEW_PASSCODE_DIGITS, passcode.length()), 0, 10)
+                            .mapToObj(Integer::toString)
+                            .collect(Collectors.joining()));
+        }
+        return values;
     }
 
     private AccessMethod changed(
