@@ -13,6 +13,7 @@ import org.trestle.admin.ssh.SshCommands;
 import org.trestle.base.budget.Limit;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
+import org.trestle.cluster.api.ClusterCertificates;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.apiv1.ApiV1Commands;
 import org.trestle.feature.bytestreams.SocksCapability;
@@ -53,7 +54,10 @@ import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.clock.ClockCommands;
 import org.trestle.operations.cluster.ClusterCaCommands;
 import org.trestle.operations.cluster.ClusterCommands;
+import org.trestle.operations.cluster.CoreSecrets;
 import org.trestle.operations.cluster.MachineCommands;
+import org.trestle.operations.cluster.NodeInvitationCreators;
+import org.trestle.operations.cluster.SecretCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationCapability;
 import org.trestle.operations.diagnostics.doctor.Doctor;
@@ -92,6 +96,11 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class Capabilities {
     static final List<Entry> LIST = List.of(
             declaration(CoreLimits.DECLARATION),
+            capability(
+                    CoreSecrets.DECLARATION,
+                    (node, core) -> node.hooks()
+                            .parts()
+                            .provide(ClusterCertificates.class, core.runtime.cluster.certificates())),
             declaration(XmppFeatureCatalog.STANDARD),
             declaration(RoomsCapability.DECLARATION),
             subsystem(XmppSubsystem::definitions, (node, core) -> core.xmppSubsystem()),
@@ -113,13 +122,22 @@ public final class Capabilities {
             capability(GatewayCapability.DECLARATION, (node, core) -> GatewayCapability.install(node)),
             subsystem(
                     ClusterCommands::definitions,
-                    (node, core) ->
-                            new ClusterCommands(node.cluster(), core.membership, core.pkiFiles, core.services.xmpp)),
+                    (node, core) -> new ClusterCommands(
+                            node.cluster(),
+                            core.membership,
+                            core.pkiFiles,
+                            core.services.xmpp,
+                            new NodeInvitationCreators(node))),
+            capability(NodeInvitationCreators.DECLARATION, (node, core) -> NodeInvitationCreators.install(node)),
             commands(MachineCommands::definitions, (node, core) -> core.machineCommands()),
             commands(
                     ClusterCaCommands::definitions,
                     (node, core) -> new ClusterCaCommands(
-                            node.cluster(), core.runtime.cluster.certificates(), core.access.clusterKey)),
+                            node.cluster(),
+                            core.runtime.cluster.certificates(),
+                            core.access.clusterKey,
+                            declarations())),
+            commands(SecretCommands::definitions, (node, core) -> new SecretCommands(node, declarations())),
             commands(
                     ClockCommands::definitions,
                     (node, core) -> new ClockCommands(

@@ -82,7 +82,7 @@ final class WitnessWiring {
         PkiFileResolver files = new PkiFileResolver(PkiDirectory.in(config.data()), () -> settings);
         Doctor doctor = doctor(options, cluster);
         started.add("doctor", doctor);
-        ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE);
+        ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, null);
         MachineCommands machines = new MachineCommands(
                 cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
         CommandDispatcher commands = new CommandDispatcher(

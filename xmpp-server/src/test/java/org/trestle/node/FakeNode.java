@@ -48,6 +48,7 @@ import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterCertificates;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
@@ -428,6 +429,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 hooks);
         hooks.setUserNames(new UserNameArguments(settings()::domain, accounts::exists));
         hooks.parts().provide(TurnAdminOperations.class, turn);
+        hooks.parts().provide(ClusterCertificates.class, new FakeClusterCertificates(cluster()));
         Deque<Subsystem> fakes = new ArrayDeque<>(fakes());
         for (Capabilities.Entry entry : Capabilities.LIST) {
             List<String> declared = entry.declaration().commands().stream()
@@ -473,12 +475,15 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new ActivityCommands(watch, accounts));
         fakes.add(new JournalCommands(FakeJournal.of(data, cluster(), new FrozenTimers())));
         fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
-        fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this));
+        fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this, null));
         fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));
         fakes.addCommands(
                 ClusterCaCommands.definitions(),
                 new ClusterCaCommands(
-                        cluster(), new FakeClusterCertificates(cluster()), new ClusterKey(tables, new SecureRandom())));
+                        cluster(),
+                        new FakeClusterCertificates(cluster()),
+                        new ClusterKey(tables, new SecureRandom()),
+                        Capabilities.declarations()));
         fakes.addCommands(
                 ClockCommands.definitions(),
                 new ClockCommands(

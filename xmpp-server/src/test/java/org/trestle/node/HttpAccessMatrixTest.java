@@ -5,16 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
-import io.netty.handler.codec.http.DefaultHttpHeaders;
-import io.netty.handler.codec.http.HttpHeaders;
-import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,7 +14,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,22 +22,17 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
-import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.base.budget.AccessRule;
-import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.operations.cluster.ReadinessMonitor;
-import org.trestle.runtime.shell.CommandLineInvocation;
-import org.trestle.runtime.shell.Terminal;
 
 /**
  * Passes requests to every HTTP route of a complete node, as every class of principal and after every kind of revocation.
@@ -56,7 +41,7 @@ import org.trestle.runtime.shell.Terminal;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("slow")
 @Tag("selection")
-final class HttpAccessMatrixTest {
+final class HttpAccessMatrixTest extends RunningNodeFixture {
     private static final String GUEST = "guest@example.com";
     private static final String ADMIN = "admin@example.com";
 
@@ -64,20 +49,6 @@ final class HttpAccessMatrixTest {
     private static final List<String> OTHER_PATHS = List.of("/metrics", "/api/relays");
 
     private final Map<String, Set<String>> methodsByPath = new TreeMap<>();
-    private Node node;
-    private int requests;
-
-    static Node startNode(Path place) throws Exception {
-        int base = SshConsoleFixture.freePort();
-        Path file = Files.writeString(place.resolve("node.conf"), """
-                trestle {
-                  data = data
-                  listen { address = 127.0.0.1, client = %d, component = %d, cluster = %d, web = null, ssh = %d }
-                  turn.enabled = false
-                }
-                """.formatted(base, base + 1, base + 2, base + 3));
-        return startAndAwaitReady(file);
-    }
 
     @BeforeAll
     void start(@TempDir Path place) throws Exception {
@@ -100,30 +71,6 @@ final class HttpAccessMatrixTest {
             methodsByPath.put(
                     described.group(1).replaceAll("\\{[^}]*}", "1"),
                     Set.of(described.group(2).toUpperCase(Locale.ROOT)));
-        }
-    }
-
-    private static Node startAndAwaitReady(Path file) throws Exception {
-        CompletableFuture<Void> ready = new CompletableFuture<>();
-        AppenderBase<ILoggingEvent> reader = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent line) {
-                if (line.getMessage().startsWith("READY")) {
-                    ready.complete(null);
-                }
-            }
-        };
-        reader.start();
-        Logger log = (Logger) LoggerFactory.getLogger(ReadinessMonitor.class);
-        log.setLevel(Level.INFO);
-        log.addAppender(reader);
-        try {
-            Node started = Node.start(NodeOptions.load(file, null));
-            ready.get(60, TimeUnit.SECONDS);
-            return started;
-        } finally {
-            log.detachAppender(reader);
-            log.setLevel(null);
         }
     }
 
@@ -216,26 +163,24 @@ final class HttpAccessMatrixTest {
         assertTrue(isUsable(ofAnother));
     }
 
-    private String createLink(String creator, String command, String form) throws Exception {
-        String answer = new String(
-                send("POST", "/api/v2/xmpp/" + command, form, withForm(basic(creator)))
-                        .content(),
-                StandardCharsets.UTF_8);
-        Matcher token = Pattern.compile("preauth=(\\w+)").matcher(answer);
-        assertTrue(token.find(), answer);
-        return token.group(1);
-    }
+    @Test
+    void endingAnAdministratorsAccessEndsOrListsTheOtherWaysToManageTheCluster() throws Exception {
+        run("user add fired --admin");
+        run("user add peer --admin");
+        for (String creator : List.of("fired@example.com", "peer@example.com")) {
+            assertEquals(
+                    200,
+                    send("POST", "/api/v2/xmpp/cluster/invite", "valid=60", withForm(basic(creator)))
+                            .status()
+                            .code());
+        }
+        assertTrue(run("user end-access fired").matches("(?s).*node-invitation.*This remains.*"));
 
-    private boolean isUsable(String token) throws Exception {
-        return send("POST", "/api/invite/lookup", "token=" + token, withForm())
-                        .status()
-                        .code()
-                == 200;
-    }
-
-    private static String[] withForm(String... headers) {
-        return Stream.concat(Stream.of(headers), Stream.of("Content-Type", "application/x-www-form-urlencoded"))
-                .toArray(String[]::new);
+        String afterwards = run("user access fired");
+        assertFalse(afterwards.contains("node-invitation"), afterwards);
+        assertTrue(afterwards.contains("user del colleague"), afterwards);
+        assertTrue(run("user access peer").contains("node-invitation"));
+        assertFalse(run("user access user").contains("colleague"));
     }
 
     private String logIn() throws Exception {
@@ -254,69 +199,5 @@ final class HttpAccessMatrixTest {
         return methodsByPath.keySet().stream()
                 .filter(path -> routeOf(path).equals(route))
                 .toList();
-    }
-
-    private HttpRoute routeOf(String path) {
-        return node.routes().stream()
-                .filter(route -> route.serves(path))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private static String[] basic(String name) {
-        return new String[] {"Authorization", TestAdminAccounts.basic(name + ":secret"), "X-Trestle", "1"};
-    }
-
-    private HttpRouteResponse send(String method, String path, String... headers) throws Exception {
-        return send(method, path, "", headers);
-    }
-
-    private HttpRouteResponse send(String method, String path, String body, String[] headers) throws Exception {
-        HttpHeaders all = new DefaultHttpHeaders();
-        for (int i = 0; i < headers.length; i += 2) {
-            all.add(headers[i], headers[i + 1]);
-        }
-        // The addresses differ, so that the limit on failed logins does not answer in place of the route.
-        InetSocketAddress client = new InetSocketAddress("192.0.2." + (1 + requests++ % 250), 1);
-        return routeOf(path)
-                .answer(new HttpRequest(
-                        method,
-                        path,
-                        Map.of(),
-                        all,
-                        body.getBytes(StandardCharsets.UTF_8),
-                        client,
-                        true,
-                        "example.com",
-                        new CompletableFuture<>()))
-                .toCompletableFuture()
-                .get(60, TimeUnit.SECONDS);
-    }
-
-    private void run(String line) throws IOException {
-        StringBuilder output = new StringBuilder();
-        List<String> words = List.of((line.startsWith("trestle ") ? line : "xmpp " + line).split(" "));
-        node.commands().run(new CommandLineInvocation(words.get(0), words.subList(1, words.size())), new Terminal() {
-            @Override
-            public void out(String text) {
-                output.append(text);
-            }
-
-            @Override
-            public void err(String text) {
-                output.append(text);
-            }
-
-            @Override
-            public byte[] file(String name) {
-                throw new AssertionError("no command here reads a file");
-            }
-
-            @Override
-            public String secret(String prompt) {
-                return "secret";
-            }
-        });
-        assertFalse(output.toString().contains("FAILURE"), output::toString);
     }
 }

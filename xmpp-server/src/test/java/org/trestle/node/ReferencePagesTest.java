@@ -66,7 +66,7 @@ final class ReferencePagesTest {
 
     @Test
     void limits(@TempDir Path place) throws Exception {
-        Node node = HttpAccessMatrixTest.startNode(place);
+        Node node = RunningNodeFixture.startNode(place);
         try {
             LimitsPage.generate(DeclaredHandlers.of(Capabilities.declarations()), node.routes())
                     .verify();

@@ -3,6 +3,7 @@ package org.trestle.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.node.BackupTerminal.assertContains;
 
@@ -26,7 +27,10 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.calls.space.MeetingSpace;
+import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.xmpp.policy.BridgeGuestStore;
@@ -95,19 +99,41 @@ final class UserGrantsTest {
         List<String> links = List.of(secret("4711"), secret("4712"));
         List<String> password = ((ReplicatedAccountStore) node.accounts()).passwordVersions(SAM);
         assertEquals(
-                "login administrator password link space-link space-link space group", kinds("xmpp user access sam"));
+                "login administrator password link space-link space-link space group known-secret known-secret",
+                kinds("xmpp user access sam"));
 
         run("xmpp user end-access sam" + option);
         assertTrue(node.accounts().status(SAM).disabled());
         run("xmpp user enable sam");
 
         assertEquals(
-                option.isEmpty() ? "login password" : "login password space-link space-link space group",
+                option.isEmpty()
+                        ? "login password known-secret known-secret known-secret"
+                        : "login password space-link space-link space group known-secret known-secret",
                 kinds("xmpp user access sam"));
         assertFalse(node.accounts().hasAdminRole(SAM));
         assertNotEquals(password, ((ReplicatedAccountStore) node.accounts()).passwordVersions(SAM));
         assertFalse(links.contains(secret("4711")) || links.contains(secret("4712")));
         assertContains("no open links", run("xmpp invite list"));
+    }
+
+    @Test
+    void anOwnerWhoIsAlsoAMemberLosesBothAndTheCallIdGetsAPasscode() throws IOException {
+        run("space add Team --call-id 4711 --owner sam");
+        run("space add Other --call-id 4712");
+        MeetingSpaceStore spaces = new MeetingSpaceStore(node.tables, new SecureRandom());
+        MeetingSpace other = spaces.findByCallId("4712");
+        new SpaceAccessEditor(node.cluster(), new SecureRandom())
+                .addMember(spaces.findByCallId("4711").id(), SAM)
+                .toCompletableFuture()
+                .join();
+
+        assertContains("the call ID alone opens 4712", run("xmpp user end-access sam"));
+
+        MeetingSpace team = spaces.findByCallId("4711");
+        assertFalse(team.isOwnedBy(SAM) || team.members().contains(SAM));
+        assertNotNull(team.get(MeetingSpaceField.PASSCODE));
+        assertEquals(other, spaces.findByCallId("4712"));
     }
 
     @Test
@@ -118,7 +144,9 @@ final class UserGrantsTest {
                 .thenCompose(linked -> accounts.devicePasswordStore().issue(SAM, "Phone", null))
                 .toCompletableFuture()
                 .join();
-        assertEquals("login administrator single-sign-on device-password", kinds("xmpp user access sam"));
+        assertEquals(
+                "login administrator single-sign-on device-password known-secret known-secret",
+                kinds("xmpp user access sam"));
         assertContains("disabled:\nsingle-sign-on", run("xmpp user end-access sam"));
         assertEquals(List.of(), accounts.devicePasswordStore().list(SAM));
     }

@@ -146,6 +146,11 @@ public final class MembershipMetadataTable {
         return tables.get(TABLE, invitationKey(id));
     }
 
+    /** Adds the deletion of an invitation to a change. */
+    public static Change.Builder revokeInvitation(Change.Builder change, String id) {
+        return change.delete(TABLE, invitationKey(id));
+    }
+
     /** Returns all stored invitations. */
     public static List<Invitation> invitations(Tables tables) {
         List<Invitation> found = new ArrayList<>();

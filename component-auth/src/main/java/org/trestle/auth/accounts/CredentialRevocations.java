@@ -83,6 +83,11 @@ public final class CredentialRevocations {
                 < RevocationRecord.decode(tables.get(TABLE, jid)).endOf(source);
     }
 
+    /** Returns whether the account has ever lost the role of an administrator. */
+    public boolean wasDemoted(String jid) {
+        return hasEnded(jid, GrantSource.ADMIN_ROLE, LoginCredential.UNRECORDED);
+    }
+
     /** Ends the grants that come from this source, and no login. */
     public CompletionStage<Void> end(String jid, GrantSource source) {
         return revoke(jid, List.of(source.key));

@@ -78,6 +78,10 @@ public final class OperatorAccountStore implements Credentials {
 
     /** Returns all management accounts, ordered by name. */
     public List<Operator> list() {
+        return list(tables);
+    }
+
+    public static List<Operator> list(Tables tables) {
         return tables.rows(TABLE).stream()
                 .map(row -> new Operator(row.key(), decode(row).role()))
                 .toList();

@@ -12,9 +12,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.base.crypto.Hmac;
@@ -90,6 +92,13 @@ public final class FastTokenStore {
                 .map(FastTokenSlots::decode)
                 .filter(client -> canLogIn(jid, client))
                 .toList();
+    }
+
+    /** Returns the names of all clients that have tokens, by bare JID. Scans the table. */
+    public Map<String, List<String>> clientsByAccount() {
+        return tables.rows(TABLE).stream()
+                .map(row -> row.key().split("/", 2))
+                .collect(Collectors.groupingBy(key -> key[0], Collectors.mapping(key -> key[1], Collectors.toList())));
     }
 
     /** Returns whether the password with which the client obtained this token is still valid for the account. */

@@ -35,7 +35,7 @@ public final class Wire implements AutoCloseable {
     }
 
     /** Closes the clients that a test has left open. A closing server would wait five seconds for them. */
-    static void closeAll() throws IOException {
+    public static void closeAll() throws IOException {
         for (Wire wire : OPEN) {
             wire.close();
         }
@@ -82,7 +82,8 @@ public final class Wire implements AutoCloseable {
         return component(address, name, secret, "trestle.test");
     }
 
-    static Wire component(InetSocketAddress address, String name, String secret, String domain) throws Exception {
+    public static Wire component(InetSocketAddress address, String name, String secret, String domain)
+            throws Exception {
         Wire wire = new Wire(address);
         Matcher header = wire.send("<stream:stream to='" + name + "." + domain + "' xmlns='jabber:component:accept'"
                         + " xmlns:stream='http://etherx.jabber.org/streams'>")

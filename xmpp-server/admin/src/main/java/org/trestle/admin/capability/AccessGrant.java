@@ -25,12 +25,16 @@ public record AccessGrant(
         DEVICE_PASSWORD(false),
         DEVICE(false),
         LINK(false),
+        NODE_INVITATION(false),
         SPACE_LINK(false),
         SPACE(true),
         GROUP(true),
         ROOM(true),
         PUBSUB_NODE(true),
-        CONTACTS(true);
+        CONTACTS(true),
+        OPERATOR(false),
+        RUNNING_CALL(false),
+        KNOWN_SECRET(false);
 
         private final boolean membership;
 
@@ -41,6 +45,14 @@ public record AccessGrant(
         /** Returns whether the grant can be used only after a login, so that the owner of a stolen account can keep it. */
         public boolean isMembership() {
             return membership;
+        }
+
+        /** Returns whether the grant can be used while the account is disabled. */
+        public boolean worksWithoutAccount() {
+            return switch (this) {
+                case NODE_INVITATION, SPACE_LINK, OPERATOR, RUNNING_CALL, KNOWN_SECRET -> true;
+                default -> false;
+            };
         }
 
         public String value() {

@@ -48,12 +48,14 @@ public final class Capability {
 
     private final List<AccessSource> accessSources;
     private final Set<String> accessTables;
+    private final List<StoredSecret> secrets;
     private final Supplier<List<Limit>> limits;
     private final Function<Tables, List<ReservedDomain>> reservedDomains;
 
     private Capability(Builder builder) {
         accessSources = List.copyOf(builder.accessSources);
         accessTables = Set.copyOf(builder.accessTables);
+        secrets = List.copyOf(builder.secrets);
         features = List.copyOf(builder.features);
         commands = List.copyOf(builder.commands);
         optionChecks = List.copyOf(builder.optionChecks);
@@ -140,6 +142,10 @@ public final class Capability {
         return accessTables;
     }
 
+    public List<StoredSecret> secrets() {
+        return secrets;
+    }
+
     /** Collects the declarations of a capability. Features, commands and alarms keep their order. */
     public static final class Builder {
         private final List<BiFunction<List<Feature>, NodeParts, Feature>> features = new ArrayList<>();
@@ -151,6 +157,7 @@ public final class Capability {
         private final List<AlarmType> alarms = new ArrayList<>();
         private final List<AccessSource> accessSources = new ArrayList<>();
         private final Set<String> accessTables = new HashSet<>();
+        private final List<StoredSecret> secrets = new ArrayList<>();
         private Supplier<List<Limit>> limits = List::of;
         private Function<Tables, List<ReservedDomain>> reservedDomains = tables -> List.of();
 
@@ -211,6 +218,15 @@ public final class Capability {
         public Builder access(AccessSource source, String... grantingTables) {
             accessSources.add(source);
             accessTables.addAll(List.of(grantingTables));
+            return this;
+        }
+
+        /**
+         * Declares a secret, so that {@code xmpp cluster secrets replace} replaces or lists it. {@code StoredSecretsTest} fails
+         * for a table that has no declared secret and is not listed there as having none.
+         */
+        public Builder secret(StoredSecret secret) {
+            secrets.add(secret);
             return this;
         }
 

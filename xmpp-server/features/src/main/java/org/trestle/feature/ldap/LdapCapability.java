@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.auth.accounts.ExternalPasswordVerifier;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.cluster.api.Cluster;
@@ -20,6 +21,10 @@ public final class LdapCapability {
             .table("ldap-sources", CONFIGURATION)
             .table("of-account.ldap-entry", CONFIGURATION)
             .table("of-account.ldap-profile", DURABLE_STATE)
+            .secret(StoredSecret.of(
+                    "ldap-passwords",
+                    "change the bind password in the directory, and run \"xmpp ldap set\"",
+                    "ldap-sources"))
             .metric(
                     "xmpp.ldap.failures",
                     "Logins, synchronizations and checks that could not use any server of an LDAP directory.")

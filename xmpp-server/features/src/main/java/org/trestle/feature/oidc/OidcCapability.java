@@ -4,9 +4,11 @@ import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.util.List;
+import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.admin.web.login.SingleSignOn;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.OperatorAccountStore;
@@ -23,6 +25,12 @@ public final class OidcCapability {
             .commands(LinkedAccountCommands::definitions)
             .table(OidcSettingsStore.TABLE, CONFIGURATION)
             .table(GrantStore.TABLE, DURABLE_STATE)
+            .secret(StoredSecret.of(
+                    "oidc-client",
+                    "replace the client secret at the provider, and run \"xmpp oidc set\"; the refresh tokens are useless without it",
+                    OidcSettingsStore.TABLE,
+                    GrantStore.TABLE))
+            .access(OidcCapability::grantsOf, GrantStore.TABLE)
             .alarmCheckedByDoctor(
                     ProviderMonitor.OIDC_UNAVAILABLE,
                     "A node cannot use the OpenID provider, so single sign-on fails. `about` is the issuer.")
@@ -45,6 +53,13 @@ public final class OidcCapability {
             OperatorAccountStore operators,
             ClusterKey clusterKey,
             LoginListener journal) {}
+
+    private static List<AccessGrant> grantsOf(NodeContext node, String jid) {
+        Grant grant = new GrantStore(node.cluster().tables(), node.timers()).find(jid);
+        return grant != null && grant.access() == Access.ADMIN
+                ? List.of(new AccessGrant(AccessGrant.Kind.ADMINISTRATOR, jid, "from the OpenID provider", null))
+                : List.of();
+    }
 
     public static void install(NodeContext node, Dependencies uses) {
         Tables tables = node.cluster().tables();

@@ -5,6 +5,7 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import java.util.Map;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 
@@ -14,6 +15,10 @@ public final class PushCapability {
             .feature(PushFeature::new)
             .commands(PushCommands::definitions)
             .table(PushRegistrationStore.TABLE, DURABLE_STATE)
+            .secret(StoredSecret.of(
+                    "push-secrets",
+                    "they can only wake a device, and only its app can replace them",
+                    PushRegistrationStore.TABLE))
             .metric(
                     "xmpp.push.notifications",
                     "Push notifications that were sent, that their service accepted, that failed, or that were dropped at the node's limit.")

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.relay.RelayHeapLimit;
@@ -25,6 +26,19 @@ public final class TurnCapability {
             .table(".turn-revoked", DURABLE_STATE)
             .table(".turn-revocations", DURABLE_STATE)
             .table(".turn-relays", LIVE_STATE)
+            .secret(StoredSecret.of(
+                    "turn-keys",
+                    "run \"turn credentials rotate\", and \"turn credentials retire <epoch>\" when the running calls have ended",
+                    "turn-keys",
+                    ".turn-keys"))
+            .secret(StoredSecret.of(
+                    "turn-passwords",
+                    "give each static user a new password with \"turn credentials add <username>\"",
+                    "turn-users"))
+            .secret(StoredSecret.of(
+                    "external-turn",
+                    "change the secret on each external relay, and in /api/v1/turnServers",
+                    "turn-servers"))
             .metric("turn.allocations", "Current TURN allocations, by the client's `transport`.")
             .metric("turn.allocations-opened", "TURN allocations created.")
             .metric("turn.bindings", "STUN Binding requests answered.")

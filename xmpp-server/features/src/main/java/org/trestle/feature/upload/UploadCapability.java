@@ -12,6 +12,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.feature.upload.catalog.SlotIssuer;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.http.UploadRoute;
@@ -27,6 +28,15 @@ public final class UploadCapability {
             // A rollback must not disconnect the bucket that holds the uploaded files.
             .table("upload-bucket", DURABLE_STATE)
             .table("of-account.uploads", DURABLE_STATE)
+            .secret(StoredSecret.of(
+                            "upload-bucket",
+                            "replace the bucket's access key, and run \"xmpp upload s3 enable\"",
+                            "upload-bucket")
+                    .inRows(row -> row.key().equals("settings")))
+            .secret(StoredSecret.of(
+                    "upload-links",
+                    "they work until their files expire; \"xmpp upload del\" deletes a file",
+                    "of-account.uploads"))
             .metric("upload.failures", "Uploads and downloads that failed because of the server or its storage.")
             .metric("upload.files", "Uploaded files and open slots in the cluster.")
             .metric("upload.transferred", "Bytes of files received from and sent to clients, by `direction`.")

@@ -3,7 +3,10 @@ package org.trestle.operations.cluster;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
@@ -50,8 +53,11 @@ public final class ClusterCaCommands {
     private final Cluster cluster;
     private final ClusterCertificates certificates;
     private final ClusterKey clusterKey;
+    private final List<Capability> capabilities;
 
-    public ClusterCaCommands(Cluster cluster, ClusterCertificates certificates, ClusterKey clusterKey) {
+    public ClusterCaCommands(
+            Cluster cluster, ClusterCertificates certificates, ClusterKey clusterKey, List<Capability> capabilities) {
+        this.capabilities = capabilities;
         this.cluster = cluster;
         this.certificates = certificates;
         this.clusterKey = clusterKey;
@@ -101,9 +107,11 @@ public final class ClusterCaCommands {
                             : ClusterCertificateAlarms.absence(member.name) + ": "
                                     + ClusterCertificateAlarms.absenceRemedy(member.name));
         }
-        lines.add(
-                "after a compromise, also replace the secrets that the cluster shares with others: those of call bridges,"
-                        + " edges, TURN and outside services, and the certificates for clients");
+        lines.add("if a disk was stolen, run \"xmpp cluster secrets replace\", because these secrets on it still work: "
+                + SecretCommands.present(capabilities, cluster.tables()).stream()
+                        .map(StoredSecret::name)
+                        .filter(name -> !name.equals(CoreSecrets.CA) && !name.equals(CoreSecrets.CLUSTER_KEY))
+                        .collect(Collectors.joining(", ")));
         return new Confirmation(lines);
     }
 }

@@ -80,13 +80,21 @@ public final class ClusterCommands implements Subsystem {
     private final Membership membership;
     private final PkiFileResolver files;
     private final XmppServiceToggle service;
+    private final @Nullable NodeInvitationCreators creators;
     private final MemberBuilds builds;
 
-    public ClusterCommands(Cluster cluster, Membership membership, PkiFileResolver files, XmppServiceToggle service) {
+    /** @param creators null on a witness, which has no accounts */
+    public ClusterCommands(
+            Cluster cluster,
+            Membership membership,
+            PkiFileResolver files,
+            XmppServiceToggle service,
+            @Nullable NodeInvitationCreators creators) {
         this.cluster = cluster;
         this.membership = membership;
         this.files = files;
         this.service = service;
+        this.creators = creators;
         this.builds = new MemberBuilds(cluster, BuildInfo.CURRENT);
     }
 
@@ -228,6 +236,10 @@ public final class ClusterCommands implements Subsystem {
             Await.membership(membership.initialize(request::progress));
         }
         Membership.Invitation invitation = Await.appliedEverywhere(cluster, membership.invite(validity));
+        String caller = request.caller();
+        if (creators != null && caller != null) {
+            Await.appliedEverywhere(cluster, creators.record(invitation.token(), caller));
+        }
         NodeAddress address = cluster.status().peers().stream()
                 .filter(peer -> peer.id().equals(cluster.self()))
                 .map(ClusterStatus.Peer::cluster)

@@ -36,7 +36,6 @@ public final class UserGrantCommands {
                     "of-account.other-form",
                     "of-account.device-passwords",
                     "of-account.oidc-link",
-                    "of-account.oidc-grant",
                     "of-account.ldap-entry",
                     "of-account.uploads",
                     "of-account.guest-bridge",
@@ -101,13 +100,17 @@ public final class UserGrantCommands {
         Set<String> seen = new HashSet<>();
         // The first round begins by disabling the account. The second finds what its sessions have acquired until then.
         for (int round = 0; round < 2; round++) {
-            for (AccessGrant grant : grantsOf(jid)) {
-                if (!seen.add(grant.kind() + " " + grant.name())) {
-                    continue;
-                }
+            // One name can have several grants of a kind, such as a space's ownership and membership.
+            List<AccessGrant> found = grantsOf(jid).stream()
+                    .filter(grant -> !seen.contains(key(grant)))
+                    .toList();
+            for (AccessGrant grant : found) {
+                seen.add(key(grant));
                 Supplier<CompletionStage<?>> end = grant.end();
                 if (end == null || (grant.kind().isMembership() && request.has(KEEP_MEMBERSHIPS))) {
-                    remaining.add(grant);
+                    if (round == 0 || end != null) {
+                        remaining.add(grant);
+                    }
                 } else {
                     await(grant, end.get());
                     ended.add(grant);
@@ -116,6 +119,10 @@ public final class UserGrantCommands {
             Await.appliedEverywhere(node.cluster());
         }
         return new Ending(jid, ended, remaining);
+    }
+
+    private static String key(AccessGrant grant) {
+        return grant.kind() + " " + grant.name();
     }
 
     private static void await(AccessGrant grant, CompletionStage<?> change) throws ConsoleException {
@@ -135,6 +142,9 @@ public final class UserGrantCommands {
         for (AccessSource source : sources) {
             grants.addAll(source.grantsOf(node, jid));
         }
+        boolean administrator = node.accounts().revocations().wasDemoted(jid)
+                || grants.stream().anyMatch(grant -> grant.kind() == AccessGrant.Kind.ADMINISTRATOR);
+        grants.addAll(AdministrativeAccess.grantsOf(node, jid, administrator));
         grants.sort(Comparator.comparing(AccessGrant::kind));
         return grants;
     }
@@ -154,11 +164,20 @@ public final class UserGrantCommands {
     }
 
     private static String text(Ending ending) {
+        boolean spaces = ending.ended().stream().anyMatch(grant -> grant.kind() == AccessGrant.Kind.SPACE_LINK);
         return "SUCCESS: " + ending.jid() + " is disabled, and this access has ended:\n" + lines(ending.ended())
-                + (ending.remaining().isEmpty()
-                        ? ""
-                        : "This remains, but cannot be used while the account is disabled:\n"
-                                + lines(ending.remaining()));
+                + (spaces
+                        ? "Send the new links and passcodes to the guests of these spaces; \"space show <space>\" prints them.\n"
+                        : "")
+                + remaining("This remains, but cannot be used while the account is disabled:\n", ending, false)
+                + remaining("This remains and works without the account, so review it:\n", ending, true);
+    }
+
+    private static String remaining(String heading, Ending ending, boolean usable) {
+        List<AccessGrant> grants = ending.remaining().stream()
+                .filter(grant -> grant.kind().worksWithoutAccount() == usable)
+                .toList();
+        return grants.isEmpty() ? "" : heading + lines(grants);
     }
 
     private static String lines(List<AccessGrant> grants) {

@@ -1,6 +1,8 @@
 package org.trestle.runtime.console;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +31,21 @@ public final class Await {
     /** The timeout for a membership change, which may have to copy the whole state to a new member. */
     public static final Duration MEMBERSHIP_TIMEOUT = Duration.ofMinutes(5);
 
+    private static final int MAX_CONCURRENT_CHANGES = 64;
+
     private Await() {}
+
+    /** Makes a change for each item, several at a time, and waits for all of them. */
+    public static <T> void each(List<T> items, Function<T, CompletionStage<?>> change) throws ConsoleException {
+        for (int start = 0; start < items.size(); start += MAX_CONCURRENT_CHANGES) {
+            done(
+                    CompletableFuture.allOf(
+                            items.subList(start, Math.min(items.size(), start + MAX_CONCURRENT_CHANGES)).stream()
+                                    .map(item -> change.apply(item).toCompletableFuture())
+                                    .toArray(CompletableFuture<?>[]::new)),
+                    CHANGE_TIMEOUT);
+        }
+    }
 
     /**
      * Waits until every reachable node has applied a change, because the operator's next command may go to any of them.

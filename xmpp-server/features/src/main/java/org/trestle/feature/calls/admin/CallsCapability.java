@@ -10,6 +10,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.capability.SiteService;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
@@ -24,7 +25,6 @@ import org.trestle.feature.calls.live.RevokedGuestCleaner;
 import org.trestle.feature.calls.quality.CallQualityFeature;
 import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.feature.calls.space.GuestPolicyStore;
-import org.trestle.feature.calls.space.SpaceAccess;
 import org.trestle.runtime.ports.NodeListQuery;
 import org.trestle.xmpp.policy.DrainingSites;
 
@@ -48,6 +48,11 @@ public final class CallsCapability {
             .table("calls", LIVE_STATE)
             .table(CallEventQueue.TABLE, LIVE_STATE)
             .table(CallEventQueue.SPACES_TABLE, LIVE_STATE)
+            .secret(StoredSecret.of(
+                            "space-links",
+                            "all spaces and access methods get new links and passcodes, which their guests need; running calls continue",
+                            "spaces")
+                    .replacedBy(SpaceAccess::replaceAll))
             .access(SpaceAccess::grantsOf, "spaces", "of-account.guest-admission")
             .metric("calls.bridges", "Connected call bridges that host spaces, in the whole cluster.")
             .metric("calls.live", "Live calls in spaces, in the whole cluster.")

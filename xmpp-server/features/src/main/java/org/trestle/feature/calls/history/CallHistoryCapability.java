@@ -5,6 +5,7 @@ import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.feature.calls.admin.CallsCapability;
@@ -15,6 +16,10 @@ public final class CallHistoryCapability {
             .commands(CallHistoryCommands::definitions)
             .table(CallWebhook.TABLE, TableKind.CONFIGURATION)
             .table(CallHistoryStore.TOTALS_TABLE, TableKind.LIVE_STATE)
+            .secret(StoredSecret.of(
+                    "call-webhook",
+                    "run \"call webhook set <url> --new-secret\", with a new URL if that contains a token",
+                    CallWebhook.TABLE))
             .build();
 
     private CallHistoryCapability() {}

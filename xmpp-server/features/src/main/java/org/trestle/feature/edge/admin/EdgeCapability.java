@@ -6,6 +6,7 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SiteService;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.admin.dns.DnsResolver;
 
@@ -16,6 +17,14 @@ public final class EdgeCapability {
             // A rollback must not restore an edge that was removed because it was stolen.
             .table("edges", DURABLE_STATE)
             .table("edge-names", CONFIGURATION)
+            .secret(StoredSecret.of(
+                    "edge-keys",
+                    "for one edge at a time, run \"edge remove <name>\", reset the edge on its host, and add it again",
+                    "edges"))
+            .secret(StoredSecret.of(
+                    "edge-certificates",
+                    "publish each name with a new key (\"edge publish\"), and revoke the old certificate",
+                    "edge-names"))
             .metric("edge.clients", "Client connections that edges have forwarded to this node.")
             .metric("edge.tunnels", "This node's control links to the enrolled edges, by `state`.")
             .alarm(

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.jitsi.JitsiFeature;
@@ -48,6 +49,12 @@ public final class JitsiCapability {
             .table("of-room.polls", LIVE_STATE)
             .table("of-room.speaker-stats", LIVE_STATE)
             .table("of-room.votes", LIVE_STATE)
+            .secret(StoredSecret.of(
+                    "jitsi-tokens",
+                    "if tokens are signed with a shared secret, set a new one with \"xmpp jitsi tokens enable\"",
+                    "jitsi-tokens"))
+            .secret(StoredSecret.of(
+                    "jitsi-file-keys", "set a new key with \"xmpp jitsi files enable\"", FileTokenKey.TABLE))
             .alarm(
                     JitsiAlarms.FOCUS_MISSING,
                     "Jitsi Meet's focus has not been in its brewery room for 30 s. `about` is the domain.")

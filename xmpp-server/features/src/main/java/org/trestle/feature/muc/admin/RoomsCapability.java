@@ -6,10 +6,12 @@ import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.muc.archive.ArchiveFeature;
 import org.trestle.feature.muc.invitation.InvitationFeature;
 import org.trestle.feature.muc.maintenance.RoomAccess;
+import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.moderation.ModerationFeature;
 import org.trestle.feature.muc.selfping.SelfPingFeature;
 import org.trestle.feature.muc.store.RoomLimits;
@@ -34,6 +36,8 @@ public final class RoomsCapability {
             .table("of-room.creator", CONFIGURATION)
             .table("room-events", DURABLE_STATE)
             .table("room-occupants", LIVE_STATE)
+            .secret(StoredSecret.of("room-passwords", "ask the owners of rooms to change them", "rooms")
+                    .inRows(row -> !Room.decode(row).config().password().isEmpty()))
             .access(RoomAccess::grantsOf, "rooms", "of-room.names")
             .limits(() -> List.of(
                     RoomLimits.ROOMS_ANONYMOUS,

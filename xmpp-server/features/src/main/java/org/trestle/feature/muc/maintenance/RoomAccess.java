@@ -21,13 +21,21 @@ public final class RoomAccess {
         AffiliationCleaner cleaner = new AffiliationCleaner(tables, Runnable::run);
         List<AccessGrant> grants = new ArrayList<>();
         for (Row row : tables.rows(RoomStore.ROOMS)) {
-            Affiliation affiliation = Room.decode(row).affiliations().getOrDefault(jid, Affiliation.NONE);
+            Room room = Room.decode(row);
+            Affiliation affiliation = room.affiliations().getOrDefault(jid, Affiliation.NONE);
             if (affiliation != Affiliation.NONE && affiliation != Affiliation.OUTCAST) {
                 grants.add(new AccessGrant(
                         AccessGrant.Kind.ROOM,
                         row.key(),
                         affiliation.name().toLowerCase(Locale.ROOT),
                         () -> cleaner.remove(row.key(), jid)));
+                if (!room.config().password().isEmpty()) {
+                    grants.add(new AccessGrant(
+                            AccessGrant.Kind.KNOWN_SECRET,
+                            row.key(),
+                            "the room's password, which an owner can change",
+                            null));
+                }
             }
         }
         return grants;

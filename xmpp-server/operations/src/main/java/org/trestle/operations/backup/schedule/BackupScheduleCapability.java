@@ -6,6 +6,7 @@ import java.util.concurrent.Executor;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.upload.storage.S3BucketProvider;
@@ -17,6 +18,11 @@ public final class BackupScheduleCapability {
             .commands(BackupScheduleCommands::definitions)
             // The schedule is not backed up, because a restored cluster must not delete the original one's backups.
             .table("backup-schedule", LIVE_STATE)
+            .secret(StoredSecret.of(
+                            "backup-schedule",
+                            "set a new passphrase and access key with \"backup schedule set\"; the old passphrase still opens the existing backups",
+                            "backup-schedule")
+                    .inRows(row -> row.key().equals("schedule")))
             .metric(
                     "backup.age",
                     "Time since the latest complete scheduled backup began, or since the schedule was set if there is none; 0 without a schedule.")
