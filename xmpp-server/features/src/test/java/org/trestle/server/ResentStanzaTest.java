@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
@@ -17,6 +18,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Tests stanzas that arrive late or twice, because their sender resends them or their recipient logs in again. */
@@ -219,5 +221,45 @@ final class ResentStanzaTest extends ArchiveFixture {
         cluster.settleAll();
         cluster.timers.advance(Duration.ofMillis(100));
         assertEquals(1, errorsOf(first).size());
+    }
+
+    @Test
+    void aFencedNodeDoesNotPassABufferedRequestToTheRecipientsNextSession() throws Exception {
+        enabled(alice);
+        enabled(bob);
+        loseNode(1);
+        alice.send(iq(Iq.Type.SET, "buffered"));
+        cluster.settle();
+        ((ClientSession) alice.endpoint()).lifecycle().suspend();
+
+        Peer next = cluster.node(2).client("bob", "b");
+        cluster.settleAll();
+        next.expectNothing();
+    }
+
+    @Test
+    void aBridgeThatReconnectsToARecoveredNodeIsNotTakenForALostConnection() throws Exception {
+        TestCluster.Node node = cluster.node(2);
+        Peer lost = node.component("cb1");
+        node.jammed(true); // The node handles its own loss only when its input has drained.
+        cluster.declareLost(node);
+        lost.ended();
+        node.startNewEpoch();
+        Peer carol = node.client("carol", "c");
+        cluster.log().stall(node.id);
+        FutureTask<Peer> connecting = new FutureTask<>(() -> node.component("cb1"));
+        new Thread(connecting).start();
+        TestCluster.awaitCondition(
+                "the bridge is registered", () -> node.core.components().size() == 1);
+        send(carol, "cb1.trestle.test", "early");
+        cluster.settle();
+        cluster.log().release(node.id);
+        Peer bridge = connecting.get();
+        bridge.expectMessage("early");
+
+        node.jammed(false);
+        cluster.settle();
+        send(carol, "cb1.trestle.test", "later");
+        bridge.expectMessage("later");
     }
 }

@@ -143,7 +143,7 @@ public final class Router implements StanzaRouter {
 
                     @Override
                     public void ended(String session, RecipientSelectionMode recipient, Envelope envelope) {
-                        delivery.endpointEnded(session, recipient, envelope);
+                        bufferedRecipientEnded(session, recipient, envelope);
                     }
 
                     @Override
@@ -198,6 +198,18 @@ public final class Router implements StanzaRouter {
         bufferSubscription = directory.listen(failoverBuffer);
         bus = dependencies.cluster().bus();
         bus.onReturned(this::handleReturned);
+    }
+
+    /** If its sender has continued on another node, a buffered stanza may have been answered or overtaken there. */
+    private void bufferedRecipientEnded(String session, RecipientSelectionMode recipient, Envelope envelope) {
+        if (recipient != RecipientSelectionMode.EACH
+                && envelope.source() instanceof Endpoint sender
+                && sender.willResend()) {
+            failover.rerouteUnacknowledged(
+                    envelope.stanza(), false, dependencies.timers().now(), 0, session, envelope);
+        } else {
+            delivery.endpointEnded(session, recipient, envelope);
+        }
     }
 
     /** @param session the recipient, or null if it is a component */

@@ -61,6 +61,11 @@ final class ComponentConnectionSelector {
         return active != null && active.connection().equals(connection.connection());
     }
 
+    boolean isOpenHere(ComponentConnectionEntry connection) {
+        Endpoint here = endpoints.get(connection.connection());
+        return here != null && here.isOpen();
+    }
+
     boolean isClosed(ComponentConnectionEntry connection) {
         return !closed.isEmpty() && closed.containsKey(connection.connection());
     }

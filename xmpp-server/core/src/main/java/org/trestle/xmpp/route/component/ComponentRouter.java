@@ -144,7 +144,10 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         cluster.bus().whenDrained(node, () -> {
             for (ComponentConnectionEntry connection : transfers.connections()) {
                 List<ComponentConnectionEntry> listed = cluster.directory().attachments(connection.domain());
-                if (connection.node().equals(node) && !listed.contains(connection)) {
+                // If this node was the lost one, it may have accepted a connection since, which is not listed yet.
+                if (connection.node().equals(node)
+                        && !listed.contains(connection)
+                        && !connections.isOpenHere(connection)) {
                     if (listed.isEmpty()) {
                         connections.expectReconnect(connection.domain());
                     }
