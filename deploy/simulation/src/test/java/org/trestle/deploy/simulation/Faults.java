@@ -312,8 +312,9 @@ final class Faults {
             case BROKEN_LINK -> {
                 SimNode other = world.any(others);
                 partition(List.of(node), List.of(other), true, millis, () -> {
-                    if (cluster.layout().hasSites()) {
-                        recordOutage(kind, other, beginMicros); // The site of the first node may fail too.
+                    // The cluster may give up either end, and the site of the first node may fail too.
+                    if (cluster.layout().hasSites() || (lost.contains(other) && !affected.contains(other))) {
+                        recordOutage(kind, other, beginMicros);
                     }
                     end.run();
                 });

@@ -114,6 +114,7 @@ final class Scenario {
             faults.beginEpisode(theme);
             await("the faults end", faults::areOver, List::of);
             await("the cluster recovers", () -> isServing() && workload.isOnline(), workload::unsettled);
+            await("the busy sender's backlog is handled", () -> !workload.hasBusyBacklog(), workload::unsettled);
             world.timers().advance(Duration.ofMillis(1_500));
             await(
                     "all nodes have a standby",

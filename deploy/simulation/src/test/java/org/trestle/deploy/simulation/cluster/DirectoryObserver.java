@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.deploy.simulation.runtime.World;
@@ -60,5 +61,15 @@ record DirectoryObserver(World world, SimCluster cluster, Cluster node) implemen
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         trace("ends (" + cause + ") on", binding);
+    }
+
+    @Override
+    public void attached(ComponentConnectionEntry connection) {
+        world.trace(() -> world.loop() + " applies: connection " + connection.connection() + " begins");
+    }
+
+    @Override
+    public void detached(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
+        world.trace(() -> world.loop() + " applies: connection " + connection.connection() + " ends (" + cause + ")");
     }
 }

@@ -14,6 +14,7 @@ import io.netty.channel.EventLoop;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
@@ -44,6 +45,9 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
     private final InetSocketAddress address;
     private final Queue<byte[]> input = new ArrayDeque<>();
     private boolean open = true;
+
+    /** Whether a fenced node has ended the stream. It discards further input, so it gets no copy of those stanzas. */
+    private boolean isFenced;
 
     public SimChannel(SimSocket socket) {
         super(null, new Id(World.current().nextIdentity()));
@@ -83,12 +87,14 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
                 return;
             }
             hasRead = true;
-            World.current()
-                    .copies()
-                    .record(
-                            StanzaCopies.Way.READ,
-                            ((SimLoop) eventLoop()).host().name(),
-                            bytes);
+            if (!isFenced) {
+                World.current()
+                        .copies()
+                        .record(
+                                StanzaCopies.Way.READ,
+                                ((SimLoop) eventLoop()).host().name(),
+                                bytes);
+            }
             pipeline().fireChannelRead(Unpooled.wrappedBuffer(bytes));
         }
         if (hasRead) {
@@ -100,7 +106,11 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
     protected void doWrite(ChannelOutboundBuffer output) {
         for (Object next = output.current(); next != null; next = output.current()) {
             if (((ByteBuf) next).isReadable()) {
-                socket.write(ByteBufUtil.getBytes((ByteBuf) next));
+                byte[] bytes = ByteBufUtil.getBytes((ByteBuf) next);
+                String text = new String(bytes, StandardCharsets.ISO_8859_1);
+                isFenced |= text.endsWith("</stream:stream>")
+                        && (text.contains("has lost quorum") || text.contains("declared this node lost"));
+                socket.write(bytes);
             }
             output.remove();
         }

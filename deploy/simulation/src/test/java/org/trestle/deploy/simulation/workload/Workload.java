@@ -352,6 +352,11 @@ public final class Workload {
         }
     }
 
+    /** Returns whether a flood, or the answers to it, may still be waiting. An episode is not over until they are handled. */
+    public boolean hasBusyBacklog() {
+        return busy != null && !unsettled().isEmpty();
+    }
+
     public boolean isOnline() {
         return peers.stream().allMatch(Peer::isConnected);
     }
