@@ -66,6 +66,9 @@ abstract class TestNodeBus implements NodeBus {
     /** Whether this node acts as if dropped frames were acknowledged, like one that has given up on its standby. */
     volatile boolean continuesWithoutStandby;
 
+    /** Completes when this node gets the second acknowledgements from the nodes that it names. */
+    volatile CompletableFuture<Void> secondAcks = CompletableFuture.completedFuture(null);
+
     volatile boolean cutOff;
 
     volatile boolean congested;
@@ -323,10 +326,10 @@ abstract class TestNodeBus implements NodeBus {
         task.run();
     }
 
-    /** The nodes of a test cluster have no sites, and this bus has no second acknowledgement. */
     @Override
     public void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
-        onAcknowledged(task);
+        EventExecutor loop = loop();
+        onAcknowledged(secondAcks.isDone() ? task : () -> secondAcks.thenRunAsync(task, loop));
     }
 
     @Override

@@ -102,6 +102,19 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         previous.releaseUnacknowledged();
     }
 
+    @Test
+    void aMovedSessionGetsNoNewStanzaUntilItsPreviousNodeHasForwardedTheEarlierOnes() throws Exception {
+        String id = enabled(bob);
+        cluster.settle();
+        cluster.node(0).secondAcks = new CompletableFuture<>();
+        Peer moved = resumed(bob, 2, id, 0, 0);
+        send(alice, RESOURCE, "new");
+        cluster.settleAll();
+        assertNull(moved.next());
+        cluster.node(0).secondAcks.complete(null);
+        moved.expectMessage("new");
+    }
+
     private static void settleBus(TestCluster.Node node) {
         for (int hop = 0; hop < 4; hop++) {
             node.lanes.forEach(lane -> lane.submit(() -> {}).syncUninterruptibly());

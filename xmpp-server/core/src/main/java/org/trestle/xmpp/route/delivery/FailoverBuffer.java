@@ -298,7 +298,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     @Override
     public void moved(Binding before, Binding after) {
         if (!before.waiting() && !before.node().equals(self.get())) {
-            moves.add(after.session(), loop -> release(loop, after));
+            moves.add(after.session(), before.node(), loop -> release(loop, after));
         }
         releaseAll(after);
     }

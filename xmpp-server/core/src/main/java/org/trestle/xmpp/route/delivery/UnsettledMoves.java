@@ -9,10 +9,12 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
 
 /**
  * The sessions that have just left a running node, to which this node may have sent stanzas that have not arrived yet. That node
- * forwards them, so later stanzas must not go to the session's new node before it has them. Thread-safe.
+ * forwards them, so later stanzas must not go to the session's new node before the forwarded ones have
+ * arrived there. The bus's second acknowledgement shows that, however long it takes. Thread-safe.
  */
 final class UnsettledMoves {
     private final NodeBus bus;
@@ -26,8 +28,8 @@ final class UnsettledMoves {
         this.loops = loops;
     }
 
-    /** @param onSettled runs on each event loop when its earlier frames have been acknowledged */
-    void add(String session, Consumer<EventExecutor> onSettled) {
+    /** @param onSettled runs on each event loop when its earlier frames have been forwarded */
+    void add(String session, NodeId previous, Consumer<EventExecutor> onSettled) {
         Set<EventLoop> all = loops.get();
         if (all.isEmpty()) {
             return;
@@ -37,7 +39,7 @@ final class UnsettledMoves {
         bySession.put(session, waiting);
         for (EventLoop loop : all) {
             try {
-                loop.execute(() -> bus.onAcknowledged(() -> {
+                loop.execute(() -> bus.onReplicated(previous::equals, () -> {
                     waiting.remove(loop);
                     if (waiting.isEmpty()) {
                         bySession.remove(session, waiting);
