@@ -6,6 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +51,8 @@ public final class ReadSet {
     private final Map<String, TableReads> tables = new LinkedHashMap<>();
     private final Set<Precondition> required = new LinkedHashSet<>();
     private final int attempt;
+    private boolean guardsNextCommit;
+    private volatile boolean outdated;
 
     public ReadSet() {
         this(1);
@@ -67,6 +72,46 @@ public final class ReadSet {
     /** Adds the reads of {@code reader} to this set. A decision with asynchronous steps calls this for each step. */
     public <T, E extends Exception> T track(Reader<T, E> reader) throws E {
         return runWith(this, reader);
+    }
+
+    /**
+     * Like {@link #track}, for code that commits its change itself. The first commit of the thread gets the reads as
+     * preconditions, and ends the tracking. If one of them does not hold, that commit fails and {@link #isOutdated} is true.
+     */
+    public <T, E extends Exception> T trackUntilCommit(Reader<T, E> reader) throws E {
+        guardsNextCommit = true;
+        return track(reader);
+    }
+
+    public boolean isOutdated() {
+        return outdated;
+    }
+
+    /** Submits a change for an implementation of {@link Tables}, as {@link #trackUntilCommit} describes. */
+    public static CompletionStage<Tables.Outcome> commit(
+            Change change, Function<Change, CompletionStage<Tables.Outcome>> submit) {
+        ReadSet current = CURRENT.get();
+        if (current == null || !current.guardsNextCommit) {
+            return submit.apply(change);
+        }
+        CURRENT.remove();
+        return submit.apply(current.guard(change)).thenCompose(outcome -> {
+            if (outcome.applied() || change.ops().stream().anyMatch(op -> current.isBlindConflict(op, outcome))) {
+                return CompletableFuture.completedFuture(outcome);
+            }
+            current.outdated = true;
+            return CompletableFuture.failedFuture(new ClusterUnavailableException(
+                    "other commands keep changing the same data; nothing was changed; try again"));
+        });
+    }
+
+    /** Returns whether a write has failed for a version that was not read, which a repetition would expect again. */
+    private boolean isBlindConflict(Change.Op op, Tables.Outcome outcome) {
+        TableReads table = tables.get(op.table());
+        return op.expected() != Change.ANY
+                && (op.table() + "/" + op.key()).equals(outcome.conflict())
+                && (table == null
+                        || !table.reads.contains(new Precondition.Version(op.table(), op.key(), op.expected())));
     }
 
     /** Reads rows on which the change does not depend. The caller states why a concurrent change of them is harmless. */

@@ -103,7 +103,11 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
-    public CompletionStage<Outcome> commit(Change requested) {
+    public CompletionStage<Outcome> commit(Change change) {
+        return ReadSet.commit(change, this::write);
+    }
+
+    private CompletionStage<Outcome> write(Change requested) {
         Change change = prepare(requested);
         Epoch epoch = boundEpoch.get();
         return submit(withRecords(

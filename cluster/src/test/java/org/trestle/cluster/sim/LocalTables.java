@@ -4,11 +4,13 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
@@ -18,6 +20,7 @@ import org.trestle.cluster.api.TablesSnapshot;
 public final class LocalTables implements Tables {
     private final LocalNode node;
     private final Tables tables;
+    private final AtomicReference<Runnable> beforeNextCommit = new AtomicReference<>(() -> {});
 
     public LocalTables() {
         this(new LocalNode());
@@ -46,6 +49,16 @@ public final class LocalTables implements Tables {
         return tables.catalog();
     }
 
+    /** Raises the cluster to the feature level of this release. */
+    public void upgrade() {
+        tables.commit(node.state().memberRowsChange(LocalNode.SELF, 1 << 30));
+    }
+
+    /** Runs a task once, after the next change has been decided and before it is committed. */
+    public void beforeNextCommit(Runnable task) {
+        beforeNextCommit.set(task);
+    }
+
     /** Makes every write fail with this message, as without a quorum. Null restores normal operation. */
     public void refuse(@Nullable String message) {
         node.refuse(message);
@@ -64,6 +77,11 @@ public final class LocalTables implements Tables {
 
     @Override
     public CompletionStage<Outcome> commit(Change change) {
+        Runnable overtaking = beforeNextCommit.getAndSet(() -> {});
+        ReadSet.untracked(() -> {
+            overtaking.run();
+            return true;
+        });
         return tables.commit(change);
     }
 

@@ -75,7 +75,7 @@ public final class GatewayStore {
         if (problem != null) {
             return failed(ErrorCategory.INVALID, problem);
         }
-        if (tables.size(TABLE) >= MAX_GATEWAYS) {
+        if (!tables.hasFewerRows(TABLE, MAX_GATEWAYS)) {
             return full();
         }
         Gateway gateway = Gateway.of(key, secret);
@@ -114,7 +114,7 @@ public final class GatewayStore {
                     ? CompletableFuture.completedFuture(converted)
                     : ReplicatedCallBridgeStore.missing(name);
         }
-        if (tables.size(TABLE) >= MAX_GATEWAYS) {
+        if (!tables.hasFewerRows(TABLE, MAX_GATEWAYS)) {
             return full();
         }
         Gateway gateway = Gateway.of(key, secret);
@@ -133,7 +133,7 @@ public final class GatewayStore {
         if (row == null || gateway == null) {
             return missing(name);
         }
-        if (tables.size(ReplicatedCallBridgeStore.TABLE) >= ReplicatedCallBridgeStore.MAX_CALL_BRIDGES) {
+        if (!tables.hasFewerRows(ReplicatedCallBridgeStore.TABLE, ReplicatedCallBridgeStore.MAX_CALL_BRIDGES)) {
             return ReplicatedCallBridgeStore.full();
         }
         return commit(

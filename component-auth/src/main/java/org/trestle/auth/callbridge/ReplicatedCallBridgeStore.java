@@ -185,7 +185,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         if (problem != null) {
             return failed(problem);
         }
-        if (tables.rows(TABLE).size() >= MAX_CALL_BRIDGES && tables.get(TABLE, key) == null) {
+        if (!tables.hasFewerRows(TABLE, MAX_CALL_BRIDGES) && tables.get(TABLE, key) == null) {
             return full();
         }
         Change change = DeletedAccountTombstones.requireClean(

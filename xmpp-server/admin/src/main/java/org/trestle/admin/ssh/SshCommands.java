@@ -80,22 +80,22 @@ public final class SshCommands implements Subsystem {
                         "shows whether SSH is running, this node's host key, and who may log in",
                         STATUS,
                         SshCommands::show),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "user ssh enable",
                         "<name>",
                         "allows an operator account to log in with SSH on all nodes",
                         (commands, request) -> commands.setAccess(request, true)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "user ssh disable",
                         "<name>",
                         "revokes SSH access from an operator account and removes its keys",
                         (commands, request) -> commands.setAccess(request, false)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "user key add",
                         "<name> <key-file>…",
                         "adds an SSH public key to an operator account, from a file or as text",
                         SshCommands::add),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "user key del",
                         "<name> <fingerprint>",
                         "removes an SSH public key from an operator account",

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.runtime.config.DomainName;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ConsoleTransaction;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -80,10 +81,10 @@ final class XmppConfigurationResource {
         String bridge = form.getOrDefault(UNIQUE_NAME, stored(UNIQUE_NAME));
         Secret secret = secret(form.getOrDefault(SECRET, ""), bridge);
         if (fresh != null) {
-            Await.appliedEverywhere(cluster, settings.domain(fresh));
+            ConsoleTransaction.run(() -> Await.appliedEverywhere(cluster, settings.domain(fresh)));
         }
         if (secret != null) {
-            Await.appliedEverywhere(cluster, callBridges.replaceSecret(bridge, secret));
+            ConsoleTransaction.run(() -> Await.appliedEverywhere(cluster, callBridges.replaceSecret(bridge, secret)));
         }
         Change.Builder change = Change.of();
         for (String name : Set.of(UNIQUE_NAME, ADDRESS)) {

@@ -62,17 +62,17 @@ public final class SocksCommands implements Subsystem {
                         (commands, request) -> new Status(
                                 commands.proxy.isOffered() ? commands.proxy.address(false) : null,
                                 commands.proxy.connections())),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp socks enable",
                         "",
                         "offers the SOCKS5 proxy to users",
                         (commands, request) -> commands.enable(true)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp socks disable",
                         "",
                         "stops offering the SOCKS5 proxy; running transfers continue",
                         (commands, request) -> commands.enable(false)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp socks address",
                         "<host> [<port>]",
                         "sets the advertised address of the SOCKS5 proxy; none restores the default",

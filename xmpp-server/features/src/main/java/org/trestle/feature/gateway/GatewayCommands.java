@@ -92,33 +92,33 @@ final class GatewayCommands {
 
     static List<CommandDefinition<GatewayCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp component add",
                         "<name> [--secret-file FILE]",
                         "adds a gateway or another component that is not a call bridge; generates its secret if no file is given",
                         FIELDS,
                         GatewayCommands::add),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp component convert",
                         "<name> [--to-callbridge]",
                         "turns a call bridge into a component, or back; keeps its secret and closes its connections",
                         GatewayCommands::convert),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp component del",
                         "<name>",
                         "removes a component and closes its connections",
                         GatewayCommands::del),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp component grant",
                         "<name> <privilege>…",
                         "allows a component to act for users (XEP-0356): " + PRIVILEGES,
                         GatewayCommands::grant),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp component withdraw",
                         "<name> <privilege>…",
                         "revokes privileges of a component",
                         GatewayCommands::withdraw),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp component federation",
                         "<name> <enable|disable>",
                         "opens a component to the users of other servers, or closes it",

@@ -21,6 +21,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -83,7 +84,7 @@ public final class LdapCommands implements Subsystem {
 
     public static List<CommandDefinition<LdapCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp ldap set",
                         "<domain> [--url URLS] [--type TYPE] [--base DN] [--bind-dn DN] [--password-file FILE] [--ca-file FILE] [--tls SWITCH] [--login-attribute NAME] [--user-filter FILTER] [--required-group DN] [--group-base DN] [--roster-groups FILTER] [--vcards SWITCH] [--force]",
                         "takes a domain's accounts from an LDAP directory, or changes these settings; --type: openldap or ad; none clears a setting",
@@ -160,7 +161,7 @@ public final class LdapCommands implements Subsystem {
         try {
             LdapDomain directory = service.trial(settings);
             if (!request.has(FORCE)) {
-                SyncPlan plan = directory.preview();
+                SyncPlan plan = ReadSet.untracked(directory::preview); // The accounts affect only the report.
                 warn(request, plan.warnings);
                 if (plan.active.isEmpty() && plan.shadowed.isEmpty() && plan.problems.isEmpty()) {
                     throw new ConsoleException(

@@ -63,7 +63,7 @@ final class OidcCommands implements Subsystem {
 
     static List<CommandDefinition<OidcCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp oidc set",
                         "[--issuer URL] [--client-id ID] [--secret-file FILE] [--ca-file FILE] [--domain DOMAIN] [--scopes SCOPES] [--parameters QUERY] [--username-claim NAME] [--mail-domains DOMAINS] [--roles-claim NAME] [--user-role ROLE] [--audit-role ROLE] [--admin-role ROLE] [--max-days COUNT] [--force]",
                         "lets people sign in at an OpenID Connect provider, or changes these settings; none clears a setting",

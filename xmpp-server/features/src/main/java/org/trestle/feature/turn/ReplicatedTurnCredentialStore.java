@@ -17,6 +17,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
@@ -84,6 +85,9 @@ public final class ReplicatedTurnCredentialStore implements AutoCloseable {
 
     /** Returns the current credentials. The snapshot is rebuilt on the first call after a change. */
     public CredentialSnapshot credentials() {
+        if (ReadSet.isTracking()) {
+            return load(); // A decision must read the rows themselves, which become its preconditions.
+        }
         long now = changes.get();
         CachedSnapshot last = read;
         if (last.after() != now) {

@@ -89,24 +89,24 @@ public final class TurnCredentialCommands {
                         TurnCredentialCommands::list),
                 CommandDefinition.needing(
                         PASSWORD_FILE,
-                        CommandDefinition.change(
+                        CommandDefinition.transaction(
                                 "turn credentials add",
                                 "<username> [--password-file FILE]",
                                 "adds a user or changes a user's password; prompts for the password",
                                 TurnCredentialCommands::add)),
                 CommandDefinition.change(
                         "turn credentials del", "<username>", "removes a user", TurnCredentialCommands::del),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "turn credentials rotate",
                         "[--secret-file FILE]",
                         "activates a new key, which is random unless a file is given; older keys stay valid",
                         TurnCredentialCommands::rotate),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "turn credentials retire",
                         "<epoch>",
                         "invalidates all credentials issued with a key, at their next refresh at the latest",
                         TurnCredentialCommands::retire),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "turn credentials revoke",
                         "<name>",
                         "invalidates all credentials issued for a name so far, also by other programs with "

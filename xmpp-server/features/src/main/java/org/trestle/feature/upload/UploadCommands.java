@@ -164,22 +164,22 @@ public final class UploadCommands implements Subsystem {
                         "shows the limits of file uploads, and where the files are",
                         STATUS,
                         (commands, request) -> commands.status()),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp upload enable",
                         "",
                         "lets users upload files",
                         (commands, request) -> commands.enable(true)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp upload disable",
                         "",
                         "refuses new uploads; stored files stay available until they expire",
                         (commands, request) -> commands.enable(false)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp upload url",
                         "<url>",
                         "sets the HTTPS address in the links to new files; none restores the default",
                         UploadCommands::url),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp upload limits",
                         "[--file SIZE] [--account SIZE] [--total SIZE] [--days DAYS] [--force]",
                         "sets the largest file, the quotas of one account and of all, and how long files are kept",

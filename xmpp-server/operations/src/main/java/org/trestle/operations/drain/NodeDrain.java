@@ -23,6 +23,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.operations.xmpp.XmppAdminOperations;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ConsoleTransaction;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.DrainProgress;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -119,6 +120,18 @@ public final class NodeDrain {
 
     /** Starts draining. {@code wait} is how long the operator is prepared to wait for the drain. */
     void start(boolean force, Duration wait) throws ConsoleException {
+        if (force) {
+            checkAndBegin(true, wait);
+        } else {
+            // The mark is committed only if no other node has begun to drain since the check.
+            ConsoleTransaction.run(() -> {
+                checkAndBegin(false, wait);
+                return true;
+            });
+        }
+    }
+
+    private void checkAndBegin(boolean force, Duration wait) throws ConsoleException {
         Cluster cluster = dependencies.cluster();
         ClusterStatus status = cluster.status();
         if (!on && !force && status.voters() > 1 && reasonToRefuse(status) != null) {

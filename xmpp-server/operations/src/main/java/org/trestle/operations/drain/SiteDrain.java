@@ -27,6 +27,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCallStore;
@@ -126,7 +127,10 @@ public final class SiteDrain implements AutoCloseable {
     }
 
     private void refuseIfUnsafe(String site) throws ConsoleException {
-        Map<NodeId, SiteMemberLoad> loads = loads();
+        // These figures change with every call and upload, so the drain depends only on the other drains.
+        Map<NodeId, SiteMemberLoad> loads = ReadSet.untracked(this::loads);
+        Map<String, Long> files = ReadSet.untracked(
+                () -> FileCopies.of(uses.hooks().parts()).inOneSite().get());
         ClusterStatus status = cluster.status();
         Set<NodeId> draining =
                 new HashSet<>(new DrainingNodes(cluster.tables()).all().keySet());
@@ -138,8 +142,8 @@ public final class SiteDrain implements AutoCloseable {
                         status,
                         loads,
                         draining,
-                        uses.hooks().siteServices(),
-                        FileCopies.of(uses.hooks().parts()).inOneSite().get().getOrDefault(site, 0L))
+                        ReadSet.untracked(() -> uses.hooks().siteServices()),
+                        files.getOrDefault(site, 0L))
                 .objections();
         if (!objections.isEmpty()) {
             throw new ConsoleException(

@@ -40,7 +40,7 @@ public final class SiteDrainCommands implements Subsystem {
 
     public static List<CommandDefinition<SiteDrainCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "site drain",
                         "<site> [--wait [TIME]] [--force]",
                         "empties a site for maintenance: moves leadership, clients and calls to the other sites, and drains its edges; "

@@ -76,7 +76,7 @@ public final class StoreCommands implements Subsystem {
                         "shows how much is stored in total, or for one account or room",
                         StoreReport.TOTALS,
                         StoreCommands::usage),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp store limits",
                         "[--retention DAYS] [--archive SIZE] [--profile SIZE] [--total SIZE] [--reserve SIZE] [--force]",
                         "shows or changes the retention and the quotas; \"off\" removes the retention or the total limit",

@@ -31,7 +31,7 @@ public final class AnonymousLoginCommands {
 
     public static List<CommandDefinition<AnonymousLoginCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp anonymous enable",
                         "<domain>",
                         "allows anyone to log in to a domain without an account",

@@ -75,7 +75,7 @@ public final class CallBridgeCommands implements Subsystem {
 
     public static List<CommandDefinition<CallBridgeCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp callbridge add",
                         "<name>",
                         "adds a call bridge and generates its secret",
@@ -83,22 +83,22 @@ public final class CallBridgeCommands implements Subsystem {
                         CallBridgeCommands::add),
                 CommandDefinition.needing(
                         SECRET_FILE,
-                        CommandDefinition.change(
+                        CommandDefinition.transaction(
                                 "xmpp callbridge add-secret",
                                 "<name> [--secret-file FILE]",
                                 "adds a call bridge with an existing secret; prompts for it if no file is given",
                                 CallBridgeCommands::addSecret)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp callbridge del",
                         "<name>",
                         "removes a call bridge and closes its connections",
                         CallBridgeCommands::del),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp callbridge grant",
                         "<name>",
                         "allows a call bridge to manage users, including guest accounts",
                         CallBridgeCommands::grant),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp callbridge withdraw",
                         "<name>",
                         "revokes a call bridge's permission to manage users",

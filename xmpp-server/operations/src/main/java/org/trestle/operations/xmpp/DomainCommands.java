@@ -72,17 +72,17 @@ public final class DomainCommands implements Subsystem {
 
     public static List<CommandDefinition<DomainCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp domain",
                         "<domain-name>",
                         "sets the primary domain of the cluster",
                         DomainCommands::domain),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp multi_domain add",
                         "<domain> [<key-file>] [<crt-file>] [<crt-bundle>] [--force]",
                         "adds a domain to the cluster, optionally with its own certificate",
                         DomainCommands::add),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp multi_domain del", "<domain>", "stops serving a domain", DomainCommands::del),
                 CommandDefinition.readOnly(
                         "xmpp multi_domain list",

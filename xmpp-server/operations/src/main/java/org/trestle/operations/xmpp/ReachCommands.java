@@ -42,7 +42,7 @@ public final class ReachCommands {
 
     public static List<CommandDefinition<ReachCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp reach open",
                         "<users> <address>",
                         "lets guests, or a domain's anonymous users, reach a domain, a room or an account, relays, or all",

@@ -51,6 +51,18 @@ public record CommandDefinition<T, R>(
         return change(words, usage, summary, Confirmation.FIELDS, handler);
     }
 
+    /** Defines a command whose change depends on replicated rows that it reads; see {@link ConsoleTransaction}. */
+    public static <T, R> CommandDefinition<T, R> transaction(
+            String words, String usage, String summary, OutputFields<R> result, Handler<T, R> handler) {
+        return change(words, usage, summary, result, ConsoleTransaction.of(handler));
+    }
+
+    /** Defines such a command that returns only a confirmation. */
+    public static <T> CommandDefinition<T, Confirmation> transaction(
+            String words, String usage, String summary, Handler<T, Confirmation> handler) {
+        return transaction(words, usage, summary, Confirmation.FIELDS, handler);
+    }
+
     /**
      * Binds each definition to {@code target}, the object that executes it, and returns the runnable commands in the
      * same order.

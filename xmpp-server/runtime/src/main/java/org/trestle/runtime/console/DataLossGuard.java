@@ -2,6 +2,7 @@ package org.trestle.runtime.console;
 
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -37,7 +38,8 @@ public final class DataLossGuard {
     public static DataLoss check(Cluster cluster, ConsoleRequest request, Estimator estimator) throws ConsoleException {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         try {
-            return confirm(request, estimator.estimate());
+            // Users keep adding data, so the operator accepts an estimate.
+            return confirm(request, ReadSet.untracked(estimator::estimate));
         } catch (ConsoleException failure) {
             if (failure.category() != ErrorCategory.BUSY) {
                 throw failure;

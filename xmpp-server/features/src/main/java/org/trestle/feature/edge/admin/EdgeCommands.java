@@ -35,6 +35,7 @@ import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.ConsoleTransaction;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
@@ -91,22 +92,22 @@ public final class EdgeCommands {
                         OutputFields.<String>lines(
                                 "lines", OutputSchema.TEXT, TerminalEscaper::of, "no edge is enrolled"),
                         EdgeCommands::log),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "edge publish",
                         "<host-name> [<key-file>] [<crt-file>] [<crt-bundle>] [--force]",
                         "serves the join page under a public name through all edges, optionally with its own certificate",
                         EdgeCommands::publish),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "edge unpublish",
                         "<host-name>",
                         "stops serving a name through the edges",
                         EdgeCommands::unpublish),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "edge drain",
                         "<name>",
                         "makes an edge refuse new clients and allocations",
                         (commands, request) -> commands.drain(request, true)),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "edge undrain",
                         "<name>",
                         "makes a drained edge accept clients again",
@@ -140,7 +141,11 @@ public final class EdgeCommands {
                 name, address, token.fingerprint(), TunnelIdentity.create("trestle-cluster", parts.random()), false);
         checkNoConflict(edge);
         AdvertisedEdgeConfig profile = parts.control().enroll(edge, token.secret());
-        Await.appliedEverywhere(parts.cluster(), parts.store().put(edge));
+        ConsoleTransaction.run(() -> {
+            checkNoConflict(edge); // Another edge may have been added during the enrollment.
+            Await.appliedEverywhere(parts.cluster(), parts.store().put(edge));
+            return edge;
+        });
         List<String> lines = new ArrayList<>(
                 List.of("the edge " + name + " is enrolled; its public address is " + profile.publicHost()));
         if (published != null) {

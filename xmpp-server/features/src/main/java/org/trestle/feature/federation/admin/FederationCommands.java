@@ -121,42 +121,42 @@ final class FederationCommands {
                         "shows the settings for exchanging stanzas with other servers",
                         POLICY,
                         FederationCommands::show),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation mode",
                         "<mode>",
                         "sets the mode of federation: off, allow-list or open",
                         FederationCommands::mode),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation allow",
                         "<domain> [--route HOST] [--direct-tls] [--any-certificate] [--no-bidi]",
                         "allows a remote domain and its subdomains; --route HOST[:PORT] replaces the lookup in DNS",
                         FederationCommands::allow),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation deny",
                         "<domain>",
                         "refuses a remote domain and its subdomains, and closes their streams",
                         FederationCommands::deny),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation remove",
                         "<domain>",
                         "removes the rule for a remote domain",
                         FederationCommands::remove),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation ca add",
                         "<name> <file>",
                         "trusts the CAs in a file for other servers, in addition to the system's",
                         FederationCommands::addAuthority),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation ca remove",
                         "<name>",
                         "stops trusting a CA for other servers",
                         FederationCommands::removeAuthority),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation networks",
                         "<network>…",
                         "sets the private networks in which DNS may name other servers, or none",
                         FederationCommands::networks),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation outbound",
                         "<path>",
                         "sets the path of connections to other servers: direct or edge",
@@ -167,7 +167,7 @@ final class FederationCommands {
                         "lists the limits of federation",
                         LIMITS,
                         FederationCommands::limits),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp federation limit",
                         "<name> <value>",
                         "changes a limit of federation; the value \"default\" restores it",

@@ -125,14 +125,14 @@ public final class JitsiCommands implements Subsystem {
 
     private static List<CommandDefinition<JitsiCommands, ?>> ownDefinitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi enable",
                         "<domain> [--docker] [--passwords]",
                         "sets up Jitsi Meet for a domain; --docker: uses the domain names of Jitsi's Docker "
                                 + "images; --passwords: requires accounts, and adds a guest domain",
                         ENABLED,
                         JitsiCommands::enable),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi disable",
                         "<domain>",
                         "removes the Jitsi Meet setup; keeps the domains and their accounts",
@@ -143,13 +143,13 @@ public final class JitsiCommands implements Subsystem {
                         "shows the connected focus (Jicofo) and videobridges, their nodes, and what is missing",
                         JitsiReport.ALL,
                         JitsiCommands::status),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi jibri enable",
                         "<domain>",
                         "creates the accounts and the hidden domain for recording and live streams",
                         PROGRAM,
                         (commands, request) -> commands.enableProgram(request, "jibri", "recorder")),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi jigasi enable",
                         "<domain>",
                         "creates the accounts and the hidden domain for telephone calls and their transcriber",

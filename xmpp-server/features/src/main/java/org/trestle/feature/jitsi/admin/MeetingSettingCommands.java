@@ -28,18 +28,18 @@ final class MeetingSettingCommands {
 
     static List<CommandDefinition<MeetingSettingCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi configure",
                         "<domain> [--wait-for-host SWITCH] [--transcription SWITCH]",
                         "--wait-for-host: guests wait in the lobby for a user with an account or a token; "
                                 + "--transcription: moderators can have the videobridges transcribe a meeting",
                         MeetingSettingCommands::configure),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi files enable",
                         "<domain> <key-file> [--issuer NAME] [--key-id ID]",
                         "offers file sharing; key-file: the RSA private key that signs the tokens for the file server",
                         MeetingSettingCommands::enableFiles),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi files disable",
                         "<domain>",
                         "stops offering file sharing, and deletes the key",

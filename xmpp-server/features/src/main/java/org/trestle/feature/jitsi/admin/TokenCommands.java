@@ -48,13 +48,13 @@ final class TokenCommands {
 
     static List<CommandDefinition<TokenCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi tokens enable",
                         "<domain> <issuer> [<key-file>] [--guests] [--tenants] [--other-issuers LIST] [--audiences LIST]",
                         "requires a token (JWT) to log in; key-file: a shared secret, public keys (PEM, DER, JWK), or the "
                                 + "URL of a JWK set or key server; LIST: names separated by commas, or * for any",
                         TokenCommands::enable),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp jitsi tokens disable",
                         "<domain>",
                         "allows logins without a token again",

@@ -44,12 +44,12 @@ public final class MucServiceCommands {
 
     public static List<CommandDefinition<MucServiceCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp muc add",
                         "<domain>",
                         "adds a multi-user chat (MUC) service; each domain has conference.<domain> by default",
                         MucServiceCommands::add),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp muc del",
                         "<domain>",
                         "removes a MUC service; its rooms return if it is added again",

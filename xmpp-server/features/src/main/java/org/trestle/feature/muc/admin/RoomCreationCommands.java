@@ -46,7 +46,7 @@ public final class RoomCreationCommands {
                         "shows the configuration that new rooms start with",
                         DEFAULTS,
                         RoomCreationCommands::defaults),
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "xmpp room defaults set",
                         "[--persistent SWITCH] [--public SWITCH] [--members-only SWITCH] [--moderated SWITCH] "
                                 + "[--non-anonymous SWITCH] [--archive SWITCH] [--history COUNT]",

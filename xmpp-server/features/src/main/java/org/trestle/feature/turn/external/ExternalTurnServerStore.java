@@ -18,6 +18,7 @@ import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
@@ -137,7 +138,11 @@ public final class ExternalTurnServerStore {
                 out.writeUTF(value.getValue());
             }
         });
-        return tables.commit(Change.of().put(TABLE, relay.id(), row, expected).build())
+        Change.Builder change = Change.of().put(TABLE, relay.id(), row, expected);
+        if (expected == Change.ABSENT) {
+            change.require(Precondition.Count.atMost(TABLE, "", MAX_SERVERS - 1L));
+        }
+        return tables.commit(change.build())
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.completedFuture(relay)
                         : failed(ErrorCategory.BUSY, "the TURN server was changed concurrently; try again"));
