@@ -56,6 +56,7 @@ import org.trestle.operations.xmpp.XmppSubsystem;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.DestructiveOperationLock;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.pki.CertificateValidator;
@@ -128,6 +129,11 @@ final class NodeCore {
         hooks.setUserNames(new UserNameArguments(runtime.settings::domain, access.accounts::exists));
         remote = new AdminInterfaceWiring(options, runtime, access, services, monitoring, context);
 
+        started.add("the lock for destructive operations", cluster.onServing(serving -> {
+            if (serving) {
+                DestructiveOperationLock.releaseAbandoned(cluster);
+            }
+        }));
         membership = new MemberRemovalGuard(
                 cluster, cluster, runtime.store, FileCopies.of(hooks.parts()).soleCopies());
         pkiFiles = new PkiFileResolver(runtime.files, services.changes::current);

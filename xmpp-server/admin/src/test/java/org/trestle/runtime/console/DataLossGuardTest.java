@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -70,6 +71,66 @@ final class DataLossGuardTest extends StoreFixture {
     }
 
     @Test
+    void aPinnedLockOutlastsItsEpoch() throws Exception {
+        start(2);
+        Cluster first = cluster.node(1).cluster;
+        AtomicInteger steps = new AtomicInteger();
+        ExecutorService operator = Executors.newSingleThreadExecutor();
+        try {
+            Future<Integer> second = DestructiveOperationLock.run(first, "first", () -> {
+                DestructiveOperationLock.pin(first);
+                assertDoesNotThrow(cluster.node(1)::startEpoch);
+                assertDoesNotThrow(() -> operator.submit(() -> DestructiveOperationLock.releaseAbandoned(first))
+                        .get());
+                // Without the pin, the second operation would have ended within three uses of the log.
+                CompletableFuture<Void> waiting = new CompletableFuture<>();
+                completeAfterUsesOfTheLog(3, waiting);
+                Future<Integer> other = operator.submit(
+                        () -> DestructiveOperationLock.run(cluster.node(0).cluster, "second", steps::incrementAndGet));
+                Await.done(waiting, Await.CHANGE_TIMEOUT);
+                assertEquals(1, steps.incrementAndGet());
+                return other;
+            });
+            assertEquals(2, second.get());
+        } finally {
+            operator.shutdown();
+        }
+    }
+
+    private void completeAfterUsesOfTheLog(int uses, CompletableFuture<Void> done) {
+        if (uses == 0) {
+            done.complete(null);
+        } else {
+            cluster.beforeNextEntry(() -> completeAfterUsesOfTheLog(uses - 1, done));
+        }
+    }
+
+    @Test
+    void aPinnedLockEndsWhenItsNodeReturnsOrIsRemoved() throws Exception {
+        start(2);
+        Cluster first = cluster.node(1).cluster;
+        Cluster second = cluster.node(0).cluster;
+        failWhilePinned(first);
+        DestructiveOperationLock.releaseAbandoned(first);
+        assertTrue(DestructiveOperationLock.run(second, "second", () -> true));
+        failWhilePinned(first);
+        assertTrue(DestructiveOperationLock.run(second, "remove", first.self(), () -> true));
+    }
+
+    private void failWhilePinned(Cluster node) throws Exception {
+        assertThrows(
+                IllegalStateException.class,
+                () -> DestructiveOperationLock.run(node, "first", () -> {
+                    DestructiveOperationLock.pin(node);
+                    cluster.beforeNextEntry(() -> {
+                        throw new IllegalStateException("the node stops before it releases the lock");
+                    });
+                    return true;
+                }));
+        cluster.node(1).startEpoch();
+    }
+
+    @Test
     void anOperationThatHasLostItsLockChangesNothingMore() throws Exception {
         start(2);
         chat("kept");
@@ -78,7 +139,7 @@ final class DataLossGuardTest extends StoreFixture {
                 () -> Await.done(store(1).write().deleteOwner(ALICE.owner()).commit(), Await.CHANGE_TIMEOUT),
                 () -> Await.done(first.tables().commitStaged("rollback", 0), Await.CHANGE_TIMEOUT),
                 () -> {
-                    DestructiveOperationLock.requireHeld(first);
+                    DestructiveOperationLock.pin(first);
                     return true;
                 });
 

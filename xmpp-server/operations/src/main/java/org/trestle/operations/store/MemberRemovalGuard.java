@@ -67,9 +67,9 @@ public final class MemberRemovalGuard implements Membership {
             return check(leaving, force, progress).thenCompose(allowed -> removal.get());
         }
         try {
-            DestructiveOperationLock.run(cluster, "xmpp cluster remove", () -> {
+            DestructiveOperationLock.run(cluster, "xmpp cluster remove", leaving, () -> {
                 Await.membership(check(leaving, force, progress));
-                DestructiveOperationLock.requireHeld(cluster);
+                DestructiveOperationLock.pin(cluster);
                 Await.membership(removal.get());
                 return true;
             });

@@ -109,7 +109,7 @@ final class StoreRepairCommands {
                 checkReplacement(request, others);
             }
             if (isLocked) {
-                DestructiveOperationLock.requireHeld(cluster);
+                DestructiveOperationLock.pin(cluster);
             }
             StoreVerifier.await(store.rebuild());
             return Confirmation.of(
@@ -135,7 +135,7 @@ final class StoreRepairCommands {
             return Confirmation.of("the store of this node has become complete; nothing was lost");
         }
         if (isLocked) {
-            DestructiveOperationLock.requireHeld(cluster);
+            DestructiveOperationLock.pin(cluster);
         }
         SalvageResult result = Await.withoutTimeout(store.acceptLoss());
         return Confirmation.of(

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -26,14 +28,21 @@ import org.trestle.runtime.shell.ConsoleException;
  * Lets only one destructive operation run in the cluster at a time, so that two operations cannot each rely on data
  * that the other one deletes. The lock is a replicated row that is written conditionally, so the Raft log decides
  * between concurrent commands. It expires with its holder's epoch, that is, when that node restarts, is fenced or is
- * removed. The operation's commits are bound to that epoch, so it cannot continue without the lock. The lock is not
- * reentrant.
+ * removed. The operation's commits are bound to that epoch, so it cannot continue without the lock. Before a
+ * step that is not such a commit, the operation {@linkplain #pin pins} the lock. The lock is not reentrant.
  */
 public final class DestructiveOperationLock {
 
     private static final Logger LOG = LoggerFactory.getLogger(DestructiveOperationLock.class);
     private static final String TABLE = LatestStoreWritePosition.TABLE;
     private static final String KEY = "lock";
+
+    /** The lock is pinned while this row has the same value as the lock's row. */
+    private static final String PIN_KEY = "lock-pin";
+
+    /** The operations of this process. Only it can tell whether the holder of a pinned lock is still running. */
+    private static final Set<Holder> RUNNING = ConcurrentHashMap.newKeySet();
+
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
     private static final long POLL_MILLIS = 100;
     private static final int RELEASE_ATTEMPTS = 3;
@@ -56,8 +65,8 @@ public final class DestructiveOperationLock {
         }
     }
 
-    /** The version of the row that this node has written, and the epoch in which it did. */
-    private record Claim(long version, long epoch) {}
+    /** The version of the row that this node has written, and its content. */
+    private record Claim(long version, Holder holder) {}
 
     private DestructiveOperationLock() {}
 
@@ -69,16 +78,26 @@ public final class DestructiveOperationLock {
      */
     public static <T> T run(Cluster cluster, String command, Operation<T> operation)
             throws ConsoleException, IOException {
+        return run(cluster, command, null, operation);
+    }
+
+    /**
+     * Runs an operation that removes a member. If that member has failed while it had pinned the lock, its removal is the only
+     * operation that may proceed.
+     */
+    public static <T> T run(Cluster cluster, String command, @Nullable NodeId removed, Operation<T> operation)
+            throws ConsoleException, IOException {
         // The claim is bound too, so that the lock and the operation have the same epoch.
         ListenerRegistration binding = cluster.tables().bindToEpoch(cluster.self());
         Claim claim = null;
         try {
-            claim = acquire(cluster, command);
+            claim = acquire(cluster, command, removed);
+            RUNNING.add(claim.holder());
             return operation.run();
         } catch (ConsoleException failure) {
             if (claim != null
                     && failure.getCause() instanceof ClusterUnavailableException
-                    && epoch(cluster, cluster.self()) != claim.epoch()) {
+                    && epoch(cluster, cluster.self()) != claim.holder().epoch()) {
                 throw new ConsoleException(
                         ErrorCategory.BUSY,
                         "\"" + command
@@ -89,49 +108,76 @@ public final class DestructiveOperationLock {
         } finally {
             binding.close();
             if (claim != null) {
+                RUNNING.remove(claim.holder());
                 release(cluster, claim.version());
             }
         }
     }
 
     /**
-     * Fails if the calling operation has lost its lock. An operation calls this after a long check, before a destructive
-     * step that is not a commit of its own thread. Blocks.
+     * Fails if the calling operation has lost its lock, and otherwise keeps the lock from expiring. An operation calls this
+     * before a destructive step that is not a commit of its own thread. A mere check would not suffice, because the node could
+     * pause after it, and act when another operation already relies on the data. Blocks.
      */
-    public static void requireHeld(Cluster cluster) throws ConsoleException {
-        Await.done(cluster.tables().commit(Change.of().build()), Await.CHANGE_TIMEOUT);
+    public static void pin(Cluster cluster) throws ConsoleException {
+        // The row is another operation's, or absent, only if the epoch has ended, in which case the commit fails.
+        Row lock = cluster.tables().get(TABLE, KEY);
+        Change.Builder pin = lock == null ? Change.of() : Change.of().put(TABLE, PIN_KEY, lock.value());
+        Await.done(cluster.tables().commit(pin.build()), Await.CHANGE_TIMEOUT);
+    }
+
+    /** Releases a lock that this node had pinned when it stopped or lost its quorum. Call it when the node starts serving. */
+    public static void releaseAbandoned(Cluster cluster) {
+        Row pin = cluster.tables().get(TABLE, PIN_KEY);
+        Holder holder = pin == null ? null : Holder.decode(pin);
+        if (pin != null && holder != null && holder.node().equals(cluster.self()) && !RUNNING.contains(holder)) {
+            cluster.tables()
+                    .commit(Change.of().delete(TABLE, PIN_KEY, pin.version()).build())
+                    .whenComplete((outcome, failure) -> {
+                        if (failure != null) {
+                            LOG.warn("cannot release the lock for destructive operations: {}", failure.getMessage());
+                        }
+                    });
+        }
     }
 
     /** Returns whether an operation holds the lock, according to this node's state. Does not block. */
     public static boolean isHeld(Cluster cluster) {
         Row row = cluster.tables().get(TABLE, KEY);
-        return row != null && nameIfRunning(cluster, Holder.decode(row)) != null;
+        return row != null && nameIfRunning(cluster, Holder.decode(row), null) != null;
     }
 
-    private static Claim acquire(Cluster cluster, String command) throws ConsoleException {
+    private static Claim acquire(Cluster cluster, String command, @Nullable NodeId removed) throws ConsoleException {
         long deadline = System.nanoTime() + MAX_WAIT.toNanos();
         while (true) {
             Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
             Row row = cluster.tables().get(TABLE, KEY);
             Holder holder = row == null ? null : Holder.decode(row);
-            String node = holder == null ? null : nameIfRunning(cluster, holder);
+            Row pin = cluster.tables().get(TABLE, PIN_KEY);
+            String node = holder == null
+                    ? null
+                    : nameIfRunning(cluster, holder, holder.node().equals(removed) ? null : pin);
             if (holder == null || node == null) {
-                long epoch = epoch(cluster, cluster.self());
-                byte[] claim = new Holder(cluster.self(), epoch, command).encode();
+                Holder claim = new Holder(cluster.self(), epoch(cluster, cluster.self()), command);
                 Change change = Change.of()
-                        .put(TABLE, KEY, claim, row == null ? Change.ABSENT : row.version())
+                        .put(TABLE, KEY, claim.encode(), row == null ? Change.ABSENT : row.version())
+                        .delete(TABLE, PIN_KEY, pin == null ? Change.ABSENT : pin.version())
                         .build();
                 boolean applied = Await.done(cluster.tables().commit(change), Await.CHANGE_TIMEOUT)
                         .applied();
                 Row claimed = cluster.tables().get(TABLE, KEY);
                 if (applied && claimed != null) {
-                    return new Claim(claimed.version(), epoch);
+                    return new Claim(claimed.version(), claim);
                 }
             } else if (System.nanoTime() - deadline > 0) {
                 throw new ConsoleException(
                         ErrorCategory.BUSY,
                         "\"" + holder.command() + "\" is running on " + node + ". Nothing was changed; repeat the"
-                                + " command when it has ended, or restart that node if it is not running");
+                                + " command when it has ended, or restart that node if it is not running"
+                                + (pin == null
+                                        ? ""
+                                        : ". If that node is lost for good, run \"xmpp cluster remove " + holder.node()
+                                                + "\""));
             } else {
                 Await.done(
                         new CompletableFuture<Boolean>().completeOnTimeout(true, POLL_MILLIS, TimeUnit.MILLISECONDS),
@@ -141,9 +187,11 @@ public final class DestructiveOperationLock {
     }
 
     /** Returns the name of the holder's node, or null if the lock has expired. */
-    private static @Nullable String nameIfRunning(Cluster cluster, Holder holder) {
+    private static @Nullable String nameIfRunning(Cluster cluster, Holder holder, @Nullable Row pin) {
+        boolean pinned = pin != null && Holder.decode(pin).equals(holder);
         return cluster.status().peers().stream()
-                .filter(peer -> peer.id().equals(holder.node()) && epoch(cluster, peer.id()) == holder.epoch())
+                .filter(peer ->
+                        peer.id().equals(holder.node()) && (pinned || epoch(cluster, peer.id()) == holder.epoch()))
                 .map(ClusterStatus.Peer::name)
                 .findFirst()
                 .orElse(null);
@@ -174,7 +222,10 @@ public final class DestructiveOperationLock {
             try {
                 Await.done(
                         cluster.tables()
-                                .commit(Change.of().delete(TABLE, KEY, version).build()),
+                                .commit(Change.of()
+                                        .delete(TABLE, KEY, version)
+                                        .delete(TABLE, PIN_KEY)
+                                        .build()),
                         Await.CHANGE_TIMEOUT);
                 return;
             } catch (ConsoleException failure) {
