@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
@@ -58,14 +60,22 @@ final class AccountData {
      * which the caller deletes together with the account.
      */
     CompletionStage<List<Row>> deleteExcess(String jid) {
+        Row account = tables.get(ReplicatedAccountStore.TABLE, jid);
         List<Row> rows = of(jid);
         int fitting = fitting(rows, MAX_ROWS_PER_CHANGE, MAX_CHANGE_BYTES);
         if (fitting == rows.size()) {
             return CompletableFuture.completedFuture(rows);
         }
-        Change.Builder change = Change.of();
+        // The rows may belong to a new account of this name by the time of the commit.
+        Change.Builder change =
+                Change.of().require(Precondition.Version.of(ReplicatedAccountStore.TABLE, jid, account));
         rows.subList(0, fitting).forEach(row -> change.delete(row.table(), row.key()));
-        return tables.commit(change.build()).thenCompose(done -> deleteExcess(jid));
+        return tables.commit(change.build())
+                .thenCompose(outcome -> outcome.applied()
+                        ? deleteExcess(jid)
+                        : ReplicatedAccountStore.failed(
+                                ErrorCategory.BUSY,
+                                "account " + jid + " was changed by somebody else at the same moment; try again"));
     }
 
     /**
@@ -90,6 +100,18 @@ final class AccountData {
                 }
             }
         }
+        return deleteOrphans(orphans);
+    }
+
+    /** Deletes the rows that were written while the deletions of these accounts were in flight. */
+    CompletionStage<Integer> sweep(List<String> deleted) {
+        return deleteOrphans(deleted.stream()
+                .filter(jid -> jid.contains("@") && tables.get(ReplicatedAccountStore.TABLE, jid) == null)
+                .flatMap(jid -> of(jid).stream())
+                .toList());
+    }
+
+    private CompletionStage<Integer> deleteOrphans(List<Row> orphans) {
         if (orphans.isEmpty()) {
             return CompletableFuture.completedFuture(0);
         }

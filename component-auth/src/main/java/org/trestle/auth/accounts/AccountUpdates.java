@@ -20,6 +20,7 @@ import org.trestle.auth.scram.ScramKeys;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
@@ -110,7 +111,9 @@ final class AccountUpdates {
         AccountStatus changed = change.apply(AccountStatus.decode(accountStatus));
         long expected = accountStatus == null ? Change.ABSENT : accountStatus.version();
         if (!changed.equals(AccountStatus.DEFAULT)) {
-            Change.Builder write = Change.of().put(AccountStatus.TABLE, key, changed.encode(), expected);
+            Change.Builder write = Change.of()
+                    .require(new Precondition.Exists(TABLE, key))
+                    .put(AccountStatus.TABLE, key, changed.encode(), expected);
             return written(key, (changed.disabled() ? revocations.revokeAll(write, key) : write).build());
         }
         return accountStatus == null

@@ -175,7 +175,11 @@ public final class DeletedAccountTombstones {
         for (Cleaner cleaner : cleaners) {
             steps = steps.thenComposeAsync(done -> cleaner.clean(names, deleted), executor);
         }
-        return steps.thenCompose(done -> remove(tombstones));
+        return steps.thenComposeAsync(
+                        done -> new AccountData(tables)
+                                .sweep(tombstones.stream().map(Row::key).toList()),
+                        executor)
+                .thenCompose(swept -> remove(tombstones));
     }
 
     /** Deletes the given tombstones, except those that were changed or deleted since they were read. */

@@ -126,7 +126,13 @@ public final class ExpiringAccounts implements AutoCloseable {
             if (account != null) {
                 more.add(account);
             }
-            more.addAll(accountData.of(entry.jid));
+            List<Row> owned = accountData.of(entry.jid);
+            if (owned.stream()
+                    .noneMatch(row -> row.table().equals(AccountStatus.TABLE)
+                            && entry.at.equals(AccountStatus.decode(row).expiry()))) {
+                continue; // The account has just been extended or replaced, and the index has yet to follow.
+            }
+            more.addAll(owned);
             if (AccountData.fitting(more, MAX_ROWS, MAX_BYTES) < more.size()) {
                 if (accounts.isEmpty()) {
                     return accountData.deleteExcess(entry.jid).thenCompose(rest -> remove(now, before));

@@ -52,6 +52,26 @@ final class ExpiringAccountsTest {
     }
 
     @Test
+    void dataThatOvertakesADeletionIsDeletedWithTheTombstone() throws Exception {
+        got(accounts.add("alice@trestle.test", "one", false));
+        tables.beforeNextCommit(() -> tables.commit(Change.of()
+                .put("of-account.roster", "alice@trestle.test", new byte[1])
+                .build()));
+        got(accounts.del("alice@trestle.test"));
+        got(new DeletedAccountTombstones(tables).cleanAll());
+        assertEquals(List.of(), tables.rows("of-account.roster"));
+    }
+
+    @Test
+    void anAccountThatIsDeletedMeanwhileGetsNoExpiry() throws Exception {
+        tables.upgrade();
+        got(accounts.add("alice@trestle.test", "one", false));
+        tables.beforeNextCommit(() -> accounts.del("alice@trestle.test"));
+        assertNotNull(got(accounts.expireAt("alice@trestle.test", in(60)).handle((done, failure) -> failure)));
+        assertEquals(0, guests.size());
+    }
+
+    @Test
     void deletesOnlyTheExpiredGuestsData() throws Exception {
         got(accounts.addGuest("guest@trestle.test", "one", in(60)));
         got(accounts.addGuest("later@trestle.test", "one", in(61)));

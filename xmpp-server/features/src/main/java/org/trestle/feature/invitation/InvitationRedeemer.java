@@ -20,6 +20,8 @@ import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
@@ -160,6 +162,7 @@ public final class InvitationRedeemer {
 
     private CompletionStage<?> create(Stored stored, String jid, String password) throws RefusedException {
         Invitation invitation = stored.invitation();
+        Row reservation = tables.get(InvitationStore.ACCOUNTS, jid);
         if (invitation.account() == null
                 && (accounts.exists(jid) || accounts.isAnonymous(jid) || store.forAccount(jid) != null)) {
             throw new RefusedException(Refusal.NAME_TAKEN);
@@ -169,7 +172,8 @@ public final class InvitationRedeemer {
                 || (contact != null && !tables.admits(StateBudgets.STATE_ACCOUNTS, Priority.ANONYMOUS))) {
             throw new RefusedException(Refusal.NOT_AVAILABLE);
         }
-        Change.Builder change = InvitationStore.consume(Change.of(), stored);
+        Change.Builder change = InvitationStore.consume(Change.of(), stored)
+                .require(Precondition.Version.of(InvitationStore.ACCOUNTS, jid, reservation));
         GroupStore.addFirstMemberships(change, jid, invitation.groups());
         CompletionStage<?> added = accounts.add(jid, password, change.build());
         return contact == null ? added : added.thenCompose(account -> connect(BareJid.of(contact), BareJid.of(jid)));

@@ -17,6 +17,8 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ReadSet;
+import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.ClusterTask;
 import org.trestle.xmpp.feature.FeatureServices;
 
@@ -126,19 +128,22 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
                 .limit(MAX_BATCH_ACCOUNTS)
                 .forEach(each -> batch.put(each.getKey(), each.getValue()));
         Change.Builder change = Change.of();
+        ReadSet reads = new ReadSet();
         batch.forEach((account, logout) -> {
-            LastSeen stored = stored(account);
+            LastSeen stored = reads.track(() -> stored(account));
             if (Objects.equals(stored.logout(), logout.stored)
                     && services.accounts().exists(account)) {
                 stored.merge(new LastSeen(null, logout.time)).write(change, account);
             }
         });
         Change built = change.build();
-        CompletionStage<?> written = built.ops().isEmpty()
-                ? CompletableFuture.completedFuture(null)
-                : services.cluster().tables().commit(built);
-        return written.thenApply(done -> {
-            batch.forEach(lostLogouts::remove);
+        CompletionStage<Boolean> written = built.ops().isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : services.cluster().tables().commit(reads.guard(built)).thenApply(Tables.Outcome::applied);
+        return written.thenApply(applied -> {
+            if (applied) {
+                batch.forEach(lostLogouts::remove);
+            }
             return !lostLogouts.isEmpty();
         });
     }
@@ -160,13 +165,14 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         }
         Map<String, LastSeen> batch = new ConcurrentHashMap<>();
         Change.Builder change = Change.of();
+        ReadSet reads = new ReadSet();
         for (String account : List.copyOf(waiting.keySet())) {
             LastSeen update = waiting.remove(account);
             if (update == null || !services.accounts().exists(account)) {
 
                 continue;
             }
-            stored(account).merge(update).write(change, account);
+            reads.track(() -> stored(account)).merge(update).write(change, account);
             batch.put(account, update);
             if (batch.size() == MAX_BATCH_ACCOUNTS) {
                 break;
@@ -175,11 +181,12 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         if (batch.isEmpty()) {
             monitor.succeeded();
         } else {
-            monitor.watch(services.cluster().tables().commit(change.build())).whenComplete((done, failed) -> {
-                if (failed != null) {
-                    batch.forEach((account, old) -> waiting.merge(account, old, (now, same) -> old.merge(now)));
-                }
-            });
+            monitor.watch(services.cluster().tables().commit(reads.guard(change.build())))
+                    .whenComplete((outcome, failed) -> {
+                        if (failed != null || !outcome.applied()) {
+                            batch.forEach((account, old) -> waiting.merge(account, old, (now, same) -> old.merge(now)));
+                        }
+                    });
         }
     }
 

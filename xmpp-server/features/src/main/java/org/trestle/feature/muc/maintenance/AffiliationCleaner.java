@@ -8,6 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
@@ -84,7 +85,7 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
      * {@link RoomCleanup} from treating the room as created by an anonymous user.
      */
     private CompletionStage<Void> chargeToItself(String address) {
-        Change.Builder change = Change.of();
+        Change.Builder change = Change.of().require(new Precondition.Exists(RoomStore.ROOMS, address));
         BareJid room = BareJid.of(address);
         RoomMemoryQuotaCalculator.setCreator(change, room, room);
         return tables.commit(change.build()).thenAccept(outcome -> {});

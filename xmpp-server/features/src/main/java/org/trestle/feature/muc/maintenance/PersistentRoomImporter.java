@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
@@ -99,8 +100,10 @@ public final class PersistentRoomImporter {
 
     /** Stores an encoded vCard, unless the room has a vCard. */
     public CompletionStage<Tables.Outcome> addVCard(BareJid address, byte[] row) {
-        return tables.commit(
-                Change.of().put(VCARDS, address.toString(), row, Change.ABSENT).build());
+        return tables.commit(Change.of()
+                .require(new Precondition.Exists(RoomStore.ROOMS, address.toString()))
+                .put(VCARDS, address.toString(), row, Change.ABSENT)
+                .build());
     }
 
     /** Returns the reserved nicknames, by bare JID. */

@@ -187,7 +187,7 @@ public final class PubSubIndexStore {
                 change.delete(NAMES, key, row.version());
             }
         } else if (row == null) {
-            if (tables.size(NAMES) >= PubSubLimits.MAX_SERVICE_NODES) {
+            if (!tables.hasFewerRows(NAMES, PubSubLimits.MAX_SERVICE_NODES)) {
                 throw PubSubErrors.of(
                         Condition.RESOURCE_CONSTRAINT,
                         "max-nodes-exceeded",

@@ -11,6 +11,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.feature.pubsub.model.PubSubEvent;
@@ -125,9 +126,11 @@ public final class PubSubStore {
                         cache,
                         new DelegatedAffiliations(tables),
                         timers.now().toEpochMilli());
-                Committed<T> committed = new Committed<>(work.run(transaction), transaction.events());
+                ReadSet reads = new ReadSet();
+                Committed<T> committed =
+                        reads.track(() -> new Committed<>(work.run(transaction), transaction.events()));
                 if (transaction.hasWrites()) {
-                    commit(transaction, committed);
+                    commit(transaction, reads, committed);
                 } else {
                     result.complete(Optional.of(committed));
                 }
@@ -153,13 +156,18 @@ public final class PubSubStore {
             });
         }
 
-        private void commit(AccountPubSubTransaction transaction, Committed<T> committed) throws StanzaErrorException {
+        private void commit(AccountPubSubTransaction transaction, ReadSet reads, Committed<T> committed)
+                throws StanzaErrorException {
             Change.Builder change = Change.of();
-            index.addTo(change, transaction);
+            reads.track(() -> {
+                index.addTo(change, transaction);
+                return change;
+            });
             StoreWrite write = store.write();
             transaction.addTo(write);
             write.addTo(change);
-            then(sender == null ? tables.commit(change.build()) : sender.commit(tables, change.build()), outcome -> {
+            Change guarded = reads.guard(change.build());
+            then(sender == null ? tables.commit(guarded) : sender.commit(tables, guarded), outcome -> {
                 if (outcome.applied()) {
                     then(
                             tables.awaitAppliedEverywhere().handle((done, failure) -> Optional.of(committed)),

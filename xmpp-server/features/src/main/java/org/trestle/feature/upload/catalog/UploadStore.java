@@ -129,11 +129,23 @@ public final class UploadStore implements AutoCloseable {
 
     /** Deletes records in whatever state they are. Their content is removed by the nodes that hold it. */
     public CompletionStage<Void> delete(List<UploadRecord> uploads) {
+        return delete(uploads, false);
+    }
+
+    /**
+     * Deletes expired records, unless they have changed since they were read: a slot may just have received its file. The next
+     * pass deletes the other records of such a batch.
+     */
+    public CompletionStage<Void> deleteExpired(List<UploadRecord> uploads) {
+        return delete(uploads, true);
+    }
+
+    private CompletionStage<Void> delete(List<UploadRecord> uploads, boolean ifUnchanged) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (int from = 0; from < uploads.size(); from += DELETE_BATCH_ROWS) {
             Change.Builder change = Change.of();
             uploads.subList(from, Math.min(uploads.size(), from + DELETE_BATCH_ROWS))
-                    .forEach(upload -> change.delete(TABLE, upload.key()));
+                    .forEach(upload -> change.delete(TABLE, upload.key(), ifUnchanged ? upload.version() : Change.ANY));
             done = done.thenCompose(previous -> tables.commit(change.build())).thenAccept(outcome -> {});
         }
         return done;

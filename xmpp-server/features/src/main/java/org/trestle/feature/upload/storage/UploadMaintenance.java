@@ -166,7 +166,7 @@ public final class UploadMaintenance implements AutoCloseable {
         BlockingAsyncAdapter.await(settings.recordOwners(contents.members()));
         Instant confirmed = timers.confirmedNow();
         UploadPolicy policy = settings.policy();
-        BlockingAsyncAdapter.await(contents.store.delete(contents.store
+        BlockingAsyncAdapter.await(contents.store.deleteExpired(contents.store
                 .all()
                 .filter(upload -> upload.expiry(policy).isBefore(upload.stored() == null ? now : confirmed))
                 .limit(MAX_EXPIRED_PER_PASS)
