@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.Terminal;
 
 /** A command that another one overtakes between its checks and its commit must end as in one of their two serial orders. */
+@Tag("slow")
 final class CommandSerializabilityTest {
     private static final String FAILED = "(failed)";
 
