@@ -22,6 +22,7 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.feature.cleanup.GuestRightsCleanupTask;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.operations.xmpp.LoginMechanisms;
 import org.trestle.runtime.config.NodeConfig;
@@ -67,6 +68,9 @@ final class NodeAuthentication {
                 ServedDomains.only(() -> served(settings, config)),
                 cleanup.names(),
                 cluster::level);
+        started.add(
+                "cleanup of guests' rights",
+                new GuestRightsCleanupTask(cluster, accounts, timers, cleaner, runtime.metrics));
         operators = new OperatorAccountStore(cluster.tables(), derivation);
         passwords = new PasswordStore(
                 accounts,

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.ExternalAccountStore;
@@ -21,6 +22,7 @@ import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -197,6 +199,37 @@ public final class GroupStore {
         return setMembership(group, List.copyOf(new LinkedHashSet<>(accounts)), false);
     }
 
+    /** Ends all stored memberships of these accounts, including those that are not in force. */
+    public CompletionStage<?> removeFromAllGroups(List<String> accounts) {
+        CompletionStage<?> steps = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < accounts.size(); from += MAX_MEMBERS_PER_CHANGE) {
+            List<String> batch = accounts.subList(from, Math.min(accounts.size(), from + MAX_MEMBERS_PER_CHANGE));
+            steps = steps.thenCompose(done -> update(() -> planRemoval(batch)));
+        }
+        return steps;
+    }
+
+    private Plan<Boolean> planRemoval(List<String> accounts) {
+        Change.Builder change = Change.of();
+        for (String account : accounts) {
+            Row row = tables.get(Membership.TABLE, account);
+            if (row != null && !Membership.decode(row).groups().isEmpty()) {
+                change.put(Membership.TABLE, account, Membership.NONE.encode(), row.version());
+            }
+        }
+        Change built = change.build();
+        return new Plan<>(built.ops().isEmpty() ? null : built, true);
+    }
+
+    /** Passes an account to the listener, on the apply thread, whenever its memberships are written. */
+    public static ListenerRegistration onMemberWritten(Tables tables, Consumer<String> listener) {
+        return tables.watch(Membership.TABLE, (before, after) -> {
+            if (after != null) {
+                listener.accept(after.key());
+            }
+        });
+    }
+
     /** Throws unless an operator may add one more member to the group, besides those who are already invited. */
     public void requireVacancy(Group group, int invited) throws AccountException {
         editable(group);
@@ -333,7 +366,7 @@ public final class GroupStore {
         return "there is no group " + name + "; \"xmpp group list\" shows the groups";
     }
 
-    private CompletionStage<Group> update(OptimisticUpdate.Planner<Group> planner) {
+    private <T> CompletionStage<T> update(OptimisticUpdate.Planner<T> planner) {
         return OptimisticUpdate.commit(
                 tables::commit,
                 planner,

@@ -16,8 +16,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,6 +116,17 @@ public final class MeetingSpaceStore {
     /** Runs the listener on the apply thread after each change. It must not block. */
     public ListenerRegistration onChanged(Runnable listener) {
         return tables.watch(TABLE, (before, after) -> listener.run());
+    }
+
+    /** Passes the owner and the members of each written space to the listener, on the apply thread. */
+    public ListenerRegistration onAccountWritten(Consumer<String> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            MeetingSpace space = decode(after);
+            if (space != null) {
+                Stream.ofNullable(space.get(MeetingSpaceField.OWNER_JID)).forEach(listener);
+                space.members().forEach(listener);
+            }
+        });
     }
 
     /** Returns whether the account owns the space, or belongs to the group that owns it. */
