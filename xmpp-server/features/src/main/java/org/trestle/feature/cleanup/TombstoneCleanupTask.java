@@ -20,8 +20,10 @@ import org.trestle.feature.muc.maintenance.AffiliationCleaner;
 import org.trestle.feature.pubsub.store.DeletedAccountPubSubCleaner;
 import org.trestle.feature.pubsub.store.PubSubStore;
 import org.trestle.feature.roster.SubscriptionCleaner;
+import org.trestle.feature.spam.CorrespondentCleaner;
 import org.trestle.store.Store;
 import org.trestle.xmpp.policy.BridgeGuestStore;
+import org.trestle.xmpp.policy.OpenedAddressStore;
 
 /**
  * Removes the remaining data of deleted accounts and call bridges (see {@link DeletedAccountTombstones}) in the background, whether
@@ -52,6 +54,8 @@ public final class TombstoneCleanupTask implements AutoCloseable {
                         (keys, deleted) -> affiliations.removeDeleted(deleted),
                         (keys, deleted) -> new MeetingSpaceStore(tables, new SecureRandom()).removeOwners(deleted),
                         (keys, deleted) -> new BridgeGuestStore(cluster).expireGuestsOf(deleted),
+                        (keys, deleted) -> new OpenedAddressStore(tables).closeDeleted(deleted),
+                        new CorrespondentCleaner(tables, executor),
                         new SubscriptionCleaner(tables, executor)::removeDeleted,
                         new DeletedAccountPubSubCleaner(new PubSubStore(cluster, store, timers), executor),
                         new StoredDataCleaner(tables, store)));

@@ -90,7 +90,10 @@ final class CorrespondentStore {
 
     private Change change(String account, Set<Long> batch) {
         Row row = tables.get(TABLE, account);
-        Set<Long> all = union(decode(row), batch);
+        return replacement(account, row, union(decode(row), batch));
+    }
+
+    static Change replacement(String account, @Nullable Row row, Set<Long> all) {
         byte[] value = FORMAT.write(out -> {
             out.writeShort(all.size());
             for (long hash : all) {
@@ -111,7 +114,7 @@ final class CorrespondentStore {
         return all;
     }
 
-    private static Set<Long> decode(@Nullable Row row) {
+    static Set<Long> decode(@Nullable Row row) {
         return row == null
                 ? Set.of()
                 : FORMAT.read(row.value(), in -> {
@@ -123,7 +126,7 @@ final class CorrespondentStore {
                 });
     }
 
-    private static long hash(BareJid account, Jid peer) {
+    static long hash(BareJid account, Jid peer) {
         return UUID.nameUUIDFromBytes((account + " " + peer.bare()).getBytes(StandardCharsets.UTF_8))
                 .getLeastSignificantBits();
     }
