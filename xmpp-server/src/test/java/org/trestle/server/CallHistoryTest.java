@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -46,6 +47,7 @@ import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
+import org.trestle.store.ArchiveQuery;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Tests the records of calls and their webhook on two nodes with real stores. The first node is the leader. */
@@ -220,6 +222,45 @@ final class CallHistoryTest {
 
         String calls = run("history list " + space.id());
         assertTrue(calls.contains("Board") && calls.contains("finance"), calls);
+    }
+
+    @Test
+    void aPersonIsErasedFromRecordsAndWaitingEvents() throws Exception {
+        run("webhook set " + receiver.url());
+        receiver.status = 503;
+        holdCall();
+        LiveCall call = await(stores.calls().start(space.id()));
+        report(call, "Bob");
+        assertTrue(run("history erase --name bob --force").contains("is in the call"));
+        await(stores.calls().end(call));
+
+        assertTrue(run("history erase --name bob").contains("would permanently delete 5 records"));
+        assertTrue(run("history erase --name bob --force").contains("deleted 5 records"));
+        assertTrue(run("history erase --force").contains("give either"));
+        assertTrue(run("history erase other@trestle.test --force").contains("no records"));
+
+        until(() -> cluster.node(1).tables.size(CallEventQueue.TABLE) == 0);
+        // The starts and ends of both calls and of the other participant's stay remain.
+        assertEquals(List.of("6"), values("undeliveredEvents", run("history status --json")));
+        assertEquals(List.of("90"), values("durationSeconds", run("history participants --json")));
+        assertEquals(List.of("2"), values("total", run("history list --json")));
+    }
+
+    @Test
+    void erasureCoversMoreThanOnePageOfRecords() throws Exception {
+        LiveCall call = await(stores.calls().start(space.id()));
+        String[] names = IntStream.rangeClosed(1, 100).mapToObj("x"::repeat).toArray(String[]::new);
+        int stays = 0;
+        for (; stays <= 2 * ArchiveQuery.MAX_RECORDS; stays += names.length) {
+            report(call, names);
+            report(call);
+            until(() -> cluster.node(1).tables.size(CallEventQueue.TABLE) == 0);
+        }
+
+        String output = run("history erase Guest@trestle.test --force");
+
+        assertTrue(output.replace(",", "").contains("deleted " + stays + " records"), output);
+        assertEquals(0, await(cluster.node(0).store.totals(null)).archiveRecords());
     }
 
     @Test

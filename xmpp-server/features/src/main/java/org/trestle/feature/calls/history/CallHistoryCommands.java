@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.text.Normalizer;
 import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
@@ -21,7 +23,11 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.live.CallEvent;
+import org.trestle.feature.calls.live.CallEventQueue;
+import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.net.outbound.WebhookUrl;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -70,6 +76,7 @@ public final class CallHistoryCommands {
 
     private final MeetingSpaceAndCallStores stores;
     private final Cluster cluster;
+    private final Store store;
     private final CallHistoryStore history;
     private final SecureRandom random;
 
@@ -77,6 +84,7 @@ public final class CallHistoryCommands {
         this.stores = stores;
         this.cluster = stores.cluster();
         this.history = new CallHistoryStore(cluster.tables(), store, timers);
+        this.store = store;
         this.random = random;
     }
 
@@ -111,6 +119,11 @@ public final class CallHistoryCommands {
                         "<days> [--force]",
                         "sets how long the records are kept; 0 keeps none",
                         CallHistoryCommands::retention),
+                CommandDefinition.change(
+                        "call history erase",
+                        "[<jid>] [--name NAME] [--force]",
+                        "deletes the records of an account, or of the participants with a display name; without --force it only counts them",
+                        CallHistoryCommands::erase),
                 CommandDefinition.change(
                         "call webhook set",
                         "<url> [--new-secret]",
@@ -281,6 +294,45 @@ public final class CallHistoryCommands {
         Await.appliedEverywhere(cluster, history.deleteExpired());
         return Confirmation.of(
                 days == 0 ? "no records of calls are kept" : "the records of calls are kept for " + days + " days");
+    }
+
+    private Confirmation erase(ConsoleRequest request) throws ConsoleException {
+        BiPredicate<String, String> isPerson = person(request);
+        ReadBarrier.require(cluster);
+        for (LiveCall call : stores.calls().list()) {
+            if (call.members().stream().anyMatch(member -> isPerson.test(member.account(), member.name()))) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "this person is in the call " + call.id()
+                                + ", which will add a record; nothing was changed; repeat the command when the person has left");
+            }
+        }
+        ParticipantEraser eraser =
+                new ParticipantEraser(cluster, store, each -> isPerson.test(each.account(), each.name()));
+        long count = request.has("--force") ? eraser.erase() : eraser.count();
+        DataLoss loss =
+                DataLossGuard.confirm(request, DataLoss.of(count, "record of this person", "records of this person"));
+        return Confirmation.of(loss.isEmpty() ? "there are no records of this person" : "deleted " + loss.describe());
+    }
+
+    /** Returns a test of a participant's account and display name. */
+    private static BiPredicate<String, String> person(ConsoleRequest request) throws ConsoleException {
+        String typed = request.argumentOrNull(0);
+        String name = request.option("--name");
+        if (typed == null && name != null) {
+            String wanted = comparable(name);
+            return (account, shown) -> comparable(shown).equalsIgnoreCase(wanted);
+        }
+        if (typed != null && name == null && Jid.parse(typed) instanceof BareJid jid) {
+            String wanted = CallEventQueue.shortened(jid.toString());
+            return (account, shown) -> CallEventQueue.shortened(account).equals(wanted);
+        }
+        throw new ConsoleException(
+                "give either an account such as alice@example.com, or --name; \"call history participants\" shows both");
+    }
+
+    private static String comparable(String name) {
+        return Normalizer.normalize(CallEventQueue.shortened(name).strip(), Normalizer.Form.NFC);
     }
 
     private CallWebhook setWebhook(ConsoleRequest request) throws ConsoleException {

@@ -153,7 +153,8 @@ public final class CallEventQueue {
                 type, time, call.id(), space, call.bridge(), member.connection().joined(), call.peak(), participant);
     }
 
-    private static String shortened(String text) {
+    /** Returns a name or an account as an event records it. */
+    public static String shortened(String text) {
         return text.substring(
                 0, text.offsetByCodePoints(0, Math.min(MAX_TEXT_CODE_POINTS, text.codePointCount(0, text.length()))));
     }
