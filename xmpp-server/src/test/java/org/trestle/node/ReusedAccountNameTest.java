@@ -35,7 +35,7 @@ final class ReusedAccountNameTest {
     /** The tables whose rows are bound to one account's identity or session, and are void for a later account. */
     private static final String BOUND = """
         .page-sessions invitations invited-accounts archive-senders room-occupants of-room.av-moderation
-        of-room.breakout of-room.host
+        of-room.breakout of-room.host .node-invitation-creators
         """;
 
     /** The tables that keep history or bans, which give no right. The manual lists them under "Delete a user". */
@@ -111,12 +111,9 @@ final class ReusedAccountNameTest {
         left.removeAll(names(BOUND + KEPT));
         assertEquals(Set.of(), left);
         run("xmpp user add samantha");
+        run("xmpp user add newcomer");
         assertEquals(
-                List.of("login", "password"),
-                run("xmpp user access samantha")
-                        .lines()
-                        .map(line -> line.split(" ")[0])
-                        .toList());
+                run("xmpp user access newcomer").replace("newcomer", "samantha"), run("xmpp user access samantha"));
         assertEquals(
                 "guests may reach alice@example.com", run("xmpp reach list").strip());
     }

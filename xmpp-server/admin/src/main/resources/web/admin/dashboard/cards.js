@@ -11,7 +11,7 @@ import {isServing} from './verdict.js';
  * @param {DashboardData} data
  * @param {string} jid
  */
-const refusal = (data, jid) => data.refusals.find((each) => each.username?.replace(/^"|"$/g, '') === jid);
+const refusal = (data, jid) => data.refusals.find((each) => each.cause !== 'out-of-reach' && each.username?.replace(/^"|"$/g, '') === jid);
 
 /** @param {DashboardData} data */
 export function bridges(data) {

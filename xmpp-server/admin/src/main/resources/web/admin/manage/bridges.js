@@ -64,7 +64,7 @@ async function load(request) {
   if (page.rows.some((bridge) => !bridge.connectedTo)) {
     /** @type {import('../api-types.js').Refusal[]} */
     const refusals = (await query('xmpp refusals')).refusals;
-    for (const bridge of page.rows) bridge.refusal = refusals.find((each) => each.username?.replace(/^"|"$/g, '') === address(bridge))?.detail;
+    for (const bridge of page.rows) bridge.refusal = refusals.find((each) => each.cause !== 'out-of-reach' && each.username?.replace(/^"|"$/g, '') === address(bridge))?.detail;
   }
   return withNotesOf(result, page);
 }

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.base.address.IpNetwork;
 import org.trestle.base.time.SystemTimers;
@@ -48,8 +49,10 @@ import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.TestCa;
 import org.trestle.runtime.pki.TestCa.CertificateSpec;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentSettings;
@@ -175,6 +178,24 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
         final List<Integer> ports = new CopyOnWriteArrayList<>();
         final FederationStore settings;
 
+        /** What {@code xmpp refusals} would show, as the sender and the description. */
+        final List<String> refusals = new CopyOnWriteArrayList<>();
+
+        private final LoginListener journal = new LoginListener() {
+            @Override
+            public void refused(InetSocketAddress peer, @Nullable String address, String cause, String description) {
+                refusals.add(address + " " + description);
+            }
+
+            @Override
+            public void stanzaRefused(InetSocketAddress peer, @Nullable String sender, String description) {
+                refusals.add(sender + " " + description);
+            }
+
+            @Override
+            public void admitted(InetSocketAddress peer, String address, boolean secured) {}
+        };
+
         private Site(String domain, int nodes, ServerIdentity identity) throws Exception {
             this.domain = domain;
             this.cluster = new TestCluster(nodes, SessionLimits.DEFAULT, new TestCapabilities(capabilities));
@@ -208,7 +229,10 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
                             tls::serverContext,
                             Set::of,
                             SessionLimits.DEFAULT,
-                            "test")
+                            ExtDiscoServiceProvider.NONE,
+                            journal,
+                            "test",
+                            null)
                     .withFederation(new FederationSettings(
                             anyPort,
                             tls,

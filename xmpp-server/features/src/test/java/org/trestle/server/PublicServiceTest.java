@@ -21,6 +21,7 @@ import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
 import org.trestle.feature.muc.admin.RoomCreationCommands;
 import org.trestle.feature.muc.admin.RoomModerationCommands;
+import org.trestle.feature.spam.CorrespondentCleaner;
 import org.trestle.feature.spam.SpamCommands;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -228,6 +229,29 @@ final class PublicServiceTest {
         shop.chat(alice, "answer");
         alice.until("answer");
         shop.chat(bob, "unwanted").until(REFUSAL);
+    }
+
+    @Test
+    void theNextHolderOfANameIsAStrangerAgain() throws Exception {
+        succeed("spam strangers allow nobody");
+        User alice = local(0);
+        User former = local(0);
+        User other = local(0);
+        for (User each : List.of(former, other)) {
+            each.send("<iq type='set' id='add'><query xmlns='jabber:iq:roster'><item jid='" + alice.jid
+                            + "'/></query></iq>")
+                    .until("id='add'");
+            alice.chat(each, "question");
+            each.until("question");
+        }
+        site.cluster.settleAll();
+
+        await(new CorrespondentCleaner(site.cluster.node(0).tables, Runnable::run)
+                .clean(List.of(former.jid), former.jid::equals));
+
+        former.chat(alice, "unwanted").until(REFUSAL);
+        other.chat(alice, "answer");
+        assertFalse(alice.until("answer").contains("unwanted"));
     }
 
     @Test

@@ -8,6 +8,7 @@ import org.trestle.base.budget.Principal;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
@@ -61,6 +62,9 @@ public interface ConnectedPeer extends StanzaSource, ResumptionHooks {
      * while too many requests are pending.
      */
     void pending(Stanza request, CompletionStage<?> done);
+
+    /** Shows in {@code xmpp refusals} that the recipient of this stanza is out of the peer's reach. Thread-safe. */
+    void reportRefusal(Stanza stanza, StanzaError error);
 
     /** Stops reading from a peer that has exceeded a rate limit. */
     void pauseReadingFor(Duration time);

@@ -18,6 +18,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Outbox.Delivery;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
@@ -150,6 +151,13 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     @Override
     public final ConnectionPeer connectionPeer() {
         return stream.connectionPeer();
+    }
+
+    @Override
+    public final void reportRefusal(Stanza stanza, StanzaError error) {
+        context.logins()
+                .stanzaRefused(
+                        connectionPeer().client(), address().bare().toString(), RefusedStanzaText.of(stanza, error));
     }
 
     public final EndpointContext context() {

@@ -59,7 +59,7 @@ final class AccessGuard {
     @Nullable
     StanzaError subscriptionRefusal(HandlerPolicy policy, Presence presence, Principal sender) {
         if (!policy.access().admits(sender.type())) {
-            return FORBIDDEN;
+            return services.reported(presence, FORBIDDEN);
         }
         return costs.tryCharge(sender, policy.cost()) || presence.type() != Presence.Type.SUBSCRIBE
                 ? null
@@ -107,8 +107,10 @@ final class AccessGuard {
         if (rule.admits(type)) {
             return null;
         }
-        return rule == AccessRule.REGISTERED && type != PrincipalClass.REMOTE
-                ? AccountsOnlyIqHandler.REFUSAL
-                : FORBIDDEN;
+        return services.reported(
+                stanza,
+                rule == AccessRule.REGISTERED && type != PrincipalClass.REMOTE
+                        ? AccountsOnlyIqHandler.REFUSAL
+                        : FORBIDDEN);
     }
 }

@@ -12,6 +12,8 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
@@ -52,6 +54,16 @@ public record FeatureServices(
     public boolean isOutside(Jid address) {
         ConnectedPeer endpoint = localSession(address);
         return endpoint != null && endpoint.connectionPeer().edge() != null;
+    }
+
+    /** Reports the refusal if the stanza comes from a session on this node, and returns the error; see {@link ConnectedPeer#reportRefusal}. */
+    public StanzaError reported(Stanza stanza, StanzaError error) {
+        Jid from = stanza.from();
+        ConnectedPeer sender = from == null ? null : localSession(from);
+        if (sender != null) {
+            sender.reportRefusal(stanza, error);
+        }
+        return error;
     }
 
     /** Returns the session with this address if it is on this node. */

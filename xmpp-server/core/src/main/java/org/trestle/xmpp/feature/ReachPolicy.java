@@ -20,7 +20,8 @@ import org.trestle.xmpp.session.UserSession;
 
 /**
  * Decides where guests and anonymous users may send stanzas. Anybody can become one, so every address is closed to them
- * unless a feature's {@link Rule} or the operator has opened it. A new service therefore needs no check of its own.
+ * unless a feature's {@link Rule} or the operator has opened it. A new service therefore needs no check of its own. They may
+ * always answer an IQ request.
  *
  * <p>The policy is the first routing filter, and gives the same answer whether or not the recipient exists. Rules are added
  * while the features are installed. Thread-safe afterwards.
@@ -35,7 +36,7 @@ public final class ReachPolicy {
     private static final Set<String> BASIC_NAMESPACES =
             Set.of("urn:xmpp:ping", DiscoInfo.INFO, "http://jabber.org/protocol/disco#items");
 
-    private static final RouteHooks.Refusal REFUSED = new RouteHooks.Refusal(REFUSAL);
+    private static final RouteHooks.Refusal REFUSED = new RouteHooks.Refusal(REFUSAL, true);
 
     /**
      * What a guest or an anonymous user is trying to reach.
@@ -99,6 +100,9 @@ public final class ReachPolicy {
         if (to == null || (from != null && !from.bare().equals(session.address().bare())) || isDeparture(stanza, to)) {
             return null;
         }
+        if (stanza instanceof Iq iq && !iq.isRequest() && session.consumeRequestFrom(to)) {
+            return null;
+        }
         String request = "";
         String element = "";
         if (stanza instanceof Iq iq && to.local() == null && services.domains().test(to.domain())) {
@@ -130,7 +134,10 @@ public final class ReachPolicy {
             return null;
         }
         PrincipalClass type = services.principalOf(originator).type();
-        return !isRestricted(type) || isOpen(new Attempt(type, originator, to, "", "", true)) ? null : REFUSED;
+        if (!isRestricted(type) || isOpen(new Attempt(type, originator, to, "", "", true))) {
+            return null;
+        }
+        return new RouteHooks.Refusal(services.reported(stanza.withFrom(originator), REFUSAL));
     }
 
     private boolean isOpen(Attempt attempt) {

@@ -44,8 +44,17 @@ public final class RouteHooks {
         Refusal filter(Jid originator, Stanza stanza);
     }
 
-    /** The decision to block a stanza. {@code error} is returned to its sender, or is null to drop it silently. */
-    public record Refusal(@Nullable StanzaError error) {}
+    /**
+     * The decision to block a stanza.
+     *
+     * @param error is returned to the sender, or is null to drop the stanza silently
+     * @param isReported whether the operator sees the refusal; the decisions of users, such as block lists, are private
+     */
+    public record Refusal(@Nullable StanzaError error, boolean isReported) {
+        public Refusal(@Nullable StanzaError error) {
+            this(error, false);
+        }
+    }
 
     /** The second stage, which assigns the account's stanza ID (XEP-0359) to a message. */
     public interface Stamper {

@@ -382,6 +382,9 @@ public final class Router implements StanzaRouter {
         if (error == null) {
             meters.dropped(StanzaDropReason.SCREENED);
         } else {
+            if (refusal.isReported() && envelope.source() instanceof Endpoint sender) {
+                sender.reportRefusal(envelope.stanza(), error);
+            }
             bounces.bounce(envelope, error);
         }
     }

@@ -49,6 +49,7 @@ public final class ClientSession extends Endpoint implements UserSession {
     private final StreamManagementOperations manager;
     private final SenderStanzaSequencer order;
     private final @Nullable PendingServiceRequests serviceRequests;
+    private final @Nullable UnansweredRequestCounter unanswered;
     private @Nullable RebindOrderGuard rebindGuard;
     private @Nullable PacedOutput pacedOutput;
     private int pings;
@@ -61,6 +62,7 @@ public final class ClientSession extends Endpoint implements UserSession {
         this.sessions = sessions;
         this.lifecycle = new SessionLifecycle(this, sessions, phase);
         this.login = new SessionLogin(this, sessions.enforcer());
+        this.unanswered = priority() == Priority.ANONYMOUS ? new UnansweredRequestCounter() : null;
         this.serviceRequests = priority() == Priority.RESERVED
                 ? new PendingServiceRequests(context().nanos())
                 : null;
@@ -374,6 +376,9 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (serviceRequests != null) {
             serviceRequests.deliveredToService(stanza, context().nanos());
         }
+        if (unanswered != null) {
+            unanswered.delivered(stanza);
+        }
         if (pacedOutput != null) {
             pacedOutput.beforeWrite(stanza);
         }
@@ -385,6 +390,11 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (pacedOutput != null) {
             pacedOutput.resume();
         }
+    }
+
+    @Override
+    public boolean consumeRequestFrom(Jid requester) {
+        return unanswered != null && unanswered.consume(requester, hasMigrated());
     }
 
     /** Returns the unanswered requests if this is the session of a service account, or else null. Thread-safe. */

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
@@ -245,10 +246,10 @@ public final class SessionPresence {
         session.sessionContext().broadcasts().contactRemoved(session, contact);
     }
 
-    /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). */
+    /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). Guests, anonymous users and services get none. */
     private void sendMessageOfTheDay() {
         String text = sessions.messageOfTheDay();
-        if (text != null && !session.get(SessionAttribute.MOTD_SENT)) {
+        if (text != null && session.priority() == Priority.ACCOUNT && !session.get(SessionAttribute.MOTD_SENT)) {
             FullJid jid = session.address();
             Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
             session.deliver(Message.of(Message.Type.HEADLINE, Jid.of(jid.domain()), jid, body), null);

@@ -3,6 +3,7 @@ package org.trestle.xmpp.session;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
@@ -34,6 +35,9 @@ public interface UserSession extends ConnectedPeer {
 
     /** Delivers a stanza of the server that is meant for this session only, and is not rerouted if the session ends. */
     void deliverWithoutRerouting(Stanza stanza);
+
+    /** Returns whether this guest or anonymous user owes an address an IQ response, and counts one as sent. */
+    boolean consumeRequestFrom(Jid requester);
 
     /** Returns the value of an attribute, or its default. */
     <T> T get(SessionAttribute<T> attribute);

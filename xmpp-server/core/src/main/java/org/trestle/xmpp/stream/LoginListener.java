@@ -36,6 +36,14 @@ public interface LoginListener {
         return this;
     }
 
+    /**
+     * Records that a peer may not send a stanza to its recipient.
+     *
+     * @param sender null if the peer has not logged in
+     * @param description the description for the operator; may contain untrusted input
+     */
+    default void stanzaRefused(InetSocketAddress peer, @Nullable String sender, String description) {}
+
     /** Records that a client has created or resumed a session. */
     void admitted(InetSocketAddress peer, String address, boolean secured);
 }

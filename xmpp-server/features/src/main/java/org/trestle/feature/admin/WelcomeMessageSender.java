@@ -1,6 +1,7 @@
 package org.trestle.feature.admin;
 
 import org.trestle.auth.accounts.LastSeen;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.protocol.jid.Jid;
@@ -38,6 +39,7 @@ final class WelcomeMessageSender implements ClusterSessionDirectory.Listener {
         ConnectedPeer session = services.endpoints().get(after.session());
         if (text != null
                 && session != null
+                && session.priority() == Priority.ACCOUNT
                 && LastSeen.of(services.cluster().tables(), after.account()).login() == null
                 && services.accounts().isRegistered(after.account())) {
             Jid jid = session.address();

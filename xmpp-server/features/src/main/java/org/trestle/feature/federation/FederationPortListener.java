@@ -237,6 +237,7 @@ final class FederationPortListener {
         services.meters().count(Event.AUTHENTICATION_REFUSED);
         refusals.remove(remote);
         refusals.put(remote, reason);
+        services.endpoints().logins().refused(peer.client(), remote, "server-refused", reason);
         if (warnings.allows(peer)) {
             LOG.info("refused the server at {} for {}: {}", peer, remote, reason);
         }

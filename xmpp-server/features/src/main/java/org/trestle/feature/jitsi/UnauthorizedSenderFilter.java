@@ -20,7 +20,7 @@ import org.trestle.xmpp.session.UserSession;
 record UnauthorizedSenderFilter(
         JitsiInstallations installations, List<JitsiService> services, Rooms rooms, TokenAccessPolicy access)
         implements RouteHooks.Filter {
-    private static final RouteHooks.Refusal REFUSAL = new RouteHooks.Refusal(TokenAccessPolicy.TOKEN_REQUIRED);
+    private static final RouteHooks.Refusal REFUSAL = new RouteHooks.Refusal(TokenAccessPolicy.TOKEN_REQUIRED, true);
 
     @Override
     public RouteHooks.@Nullable Refusal filter(Stanza stanza, @Nullable StanzaSource source) {

@@ -66,7 +66,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
             if (!policy.isEnabled() || session == null) {
                 request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
             } else if (!policy.hasArchive(session.address().bareJid())) {
-                request.refuse(AccountsOnlyIqHandler.REFUSAL);
+                request.refuse(services.reported(request.iq(), AccountsOnlyIqHandler.REFUSAL));
             } else {
                 try {
                     handler.handle(request, session);

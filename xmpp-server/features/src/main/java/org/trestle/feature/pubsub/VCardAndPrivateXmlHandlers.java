@@ -86,7 +86,7 @@ record VCardAndPrivateXmlHandlers(FeatureContext context, PubSubIqTransactionRun
 
     private IqHandler writer(ElementWriter writer) {
         return new AccountsOnlyIqHandler(
-                context.services().accounts(),
+                context.services(),
                 request -> runner.run(request, transaction -> {
                     writer.write(transaction, request.element());
                     return Optional.empty();

@@ -91,6 +91,11 @@ public final class ExternalTrafficTracker implements RelayEventListener {
             }
 
             @Override
+            public void stanzaRefused(InetSocketAddress peer, @Nullable String sender, String description) {
+                next.stanzaRefused(peer, sender, description);
+            }
+
+            @Override
             public LoginListener ofComponents() {
                 return next.ofComponents();
             }

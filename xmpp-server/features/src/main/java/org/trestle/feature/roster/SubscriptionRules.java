@@ -183,6 +183,7 @@ final class SubscriptionRules implements PresenceRules {
         BareJid other = isAccount(to) ? (BareJid) to : null;
         Presence stamped = sent.withFrom(account);
         if (accounts.isTemporary(account.toString())) {
+            session.reportRefusal(stamped, AccountsOnlyIqHandler.REFUSAL);
             refuse(session, stamped, AccountsOnlyIqHandler.REFUSAL);
             return;
         }

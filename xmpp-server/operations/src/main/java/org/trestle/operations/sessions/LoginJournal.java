@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,12 +25,21 @@ public final class LoginJournal implements LoginListener {
     /** The rate limit for log lines about successful logins. After a restart, all clients log in at once. */
     static final int MAX_LOGIN_LINES_PER_SECOND = 10;
 
+    /** Even with the longest descriptions, this many entries fit into one response to another node. */
+    static final int MAX_LISTED_STANZA_ENTRIES = 200;
+
     private static final Logger REFUSED = LoggerFactory.getLogger("org.trestle.xmpp.refused");
     private static final Logger ADMITTED = LoggerFactory.getLogger("org.trestle.xmpp.login");
+
+    static final LoginRefusalCause OUT_OF_REACH = new LoginRefusalCause("out-of-reach", false);
 
     private final Executor executor;
     private final LongSupplier clock;
     private final RejectedRequestTracker<LoginRefusalCause> refusals;
+
+    /** Refused stanzas have their own entries, so that a flood of them displaces no refused login. */
+    private final RejectedRequestTracker<LoginRefusalCause> stanzas;
+
     private final Object lock = new Object();
     private final LogRateLimiter rate = new LogRateLimiter(MAX_LOGIN_LINES_PER_SECOND);
 
@@ -42,12 +52,21 @@ public final class LoginJournal implements LoginListener {
     public LoginJournal(Executor executor, LongSupplier clock) {
         this.executor = executor;
         this.clock = clock;
+        this.stanzas = new RejectedRequestTracker<>(clock, LoginRefusalCause::code, "xmpp refusals");
         this.refusals = new RejectedRequestTracker<>(clock, LoginRefusalCause::code, "xmpp refusals");
     }
 
     @Override
     public void refused(InetSocketAddress peer, @Nullable String user, String cause, String detail) {
         write(peer, user, new LoginRefusalCause(cause, false), detail);
+    }
+
+    @Override
+    public void stanzaRefused(InetSocketAddress peer, @Nullable String sender, String description) {
+        String line = stanzas.add(OUT_OF_REACH, peer.getHostString(), sender, description);
+        if (line != null) {
+            REFUSED.debug("{}", line);
+        }
     }
 
     @Override
@@ -95,9 +114,12 @@ public final class LoginJournal implements LoginListener {
                 others == 0 ? "" : " (" + others + " other logins were not logged)");
     }
 
-    /** Returns the logins that this node refused, the latest first. */
+    /** Returns the logins that this node refused and then the stanzas, each with the latest first. */
     public List<RejectedRequestSummary<LoginRefusalCause>> refusals() {
-        return refusals.refusals();
+        return Stream.concat(
+                        refusals.refusals().stream(),
+                        stanzas.refusals().stream().limit(MAX_LISTED_STANZA_ENTRIES))
+                .toList();
     }
 
     /** Returns the time of the clock that dates the entries. */

@@ -47,7 +47,7 @@ public final class SessionCommands implements Subsystem {
                 CommandDefinition.readOnly(
                         "xmpp refusals",
                         "",
-                        "shows the refused logins on all nodes, and the actual cause",
+                        "shows the refused logins and stanzas on all nodes, and the actual cause",
                         SessionListReport.REFUSALS,
                         SessionCommands::refusals));
     }

@@ -154,20 +154,24 @@ public final class SessionQuery {
                         executor);
     }
 
-    /** Returns the refused logins, the latest first. */
+    /** Returns the refused logins and stanzas, the latest first. */
     public CompletionStage<ClusterQueryResult<RefusedLogins>> refused() {
         CompletionStage<ClusterQueryResult<RefusedLogins>> all =
                 CompletableFuture.completedFuture(ClusterQueryResult.empty());
         for (Peer node : cluster.status().servers()) {
             all = all.thenCombine(refusalsOf(node), ClusterQueryResult::merge);
         }
+        // Any guest can cause refused stanzas, so these are the first to be omitted.
+        Comparator<RefusedLogins> loginsFirst =
+                Comparator.comparing(refused -> refused.line().cause().equals(LoginJournal.OUT_OF_REACH));
         Comparator<RefusedLogins> byTime =
                 Comparator.comparing(refused -> refused.line().last());
         return all.thenApply(results -> new ClusterQueryResult<>(
                 results.total(),
                 results.found().stream()
-                        .sorted(byTime.reversed())
+                        .sorted(loginsFirst.thenComparing(byTime.reversed()))
                         .limit(MAX_RESULTS)
+                        .sorted(byTime.reversed())
                         .toList(),
                 results.unresponsive()));
     }

@@ -10,7 +10,9 @@ import ch.qos.logback.core.read.ListAppender;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,6 +55,20 @@ final class LoginJournalTest {
     void stop() {
         logger.detachAppender(logged);
         logger.setLevel(null);
+    }
+
+    @Test
+    void aFloodOfRefusedStanzasDisplacesNoLogin() {
+        LoginJournal direct = new LoginJournal(Runnable::run, () -> 0);
+        direct.refused(new InetSocketAddress("192.0.2.1", 1), "ann@example.com", "wrong-password", "wrong");
+        for (int i = 0; i <= RejectedRequestTracker.MAX_ENTRIES; i++) {
+            direct.stanzaRefused(InetSocketAddress.createUnresolved("host" + i, 1), "guest@example.com", "message");
+        }
+
+        assertEquals(
+                Map.of("wrong-password", 1L, "out-of-reach", (long) LoginJournal.MAX_LISTED_STANZA_ENTRIES),
+                direct.refusals().stream()
+                        .collect(Collectors.groupingBy(line -> line.cause().code(), Collectors.counting())));
     }
 
     @Test

@@ -199,7 +199,7 @@ final class ClientProtocol implements StreamProtocolHandler {
         if (child.tag().is("iq", Namespaces.CLIENT) && negotiation.mayAuthenticate()) {
             preAuthRequests.read(InboundStanzaParser.read(stream, negotiation.reader(), child), negotiation.domain());
         } else {
-            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
+            preAuthRequests.refuse();
         }
     }
 

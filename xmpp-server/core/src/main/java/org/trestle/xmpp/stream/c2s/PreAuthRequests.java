@@ -5,6 +5,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.StreamLifecycleHandler;
@@ -25,6 +27,12 @@ final class PreAuthRequests {
         this.host = host;
     }
 
+    /** Ends the stream because of an element that needs a login (RFC 6120 4.9.3.12). */
+    void refuse() {
+        host.logins().stanzaRefused(stream.peer(), null, "a stanza was sent before the login");
+        stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
+    }
+
     /**
      * Handles a stanza from the unauthenticated client.
      *
@@ -41,7 +49,7 @@ final class PreAuthRequests {
                 ? null
                 : host.answerPreAuth(domain, request, client);
         if (answer == null) {
-            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
+            refuse();
             return;
         }
         busy = true;
@@ -51,7 +59,22 @@ final class PreAuthRequests {
                     ? reply
                     : StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR)
                             .error(stanza);
+            if (response != null && isUnavailable(response)) {
+                host.logins()
+                        .stanzaRefused(
+                                stream.peer(),
+                                null,
+                                "a request before the login, such as a registration, is not enabled");
+            }
             stream.answer(response);
         }));
+    }
+
+    private static boolean isUnavailable(Stanza response) {
+        Element error = response.child("error", Namespaces.CLIENT);
+        return error != null
+                && error.children().stream()
+                        .anyMatch(condition ->
+                                condition.name().equals(StanzaError.Condition.SERVICE_UNAVAILABLE.elementName()));
     }
 }

@@ -71,6 +71,9 @@ public final class InboundNegotiation implements ServerConnection.Handler {
         } else if (tag.attribute("version") == null) {
             connection.fail(Condition.UNSUPPORTED_VERSION, "this server requires XMPP 1.0 and TLS");
         } else if (to == null || !served) {
+            if (from != null && to != null) {
+                listener.refused(from, "this server does not federate " + to);
+            }
             connection.fail(Condition.HOST_UNKNOWN, "this server does not federate the domain in 'to'");
         } else if (from != null && !context.allows(from)) {
             listener.refused(from, "the federation settings do not allow this domain");

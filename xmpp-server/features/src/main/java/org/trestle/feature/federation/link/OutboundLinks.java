@@ -41,6 +41,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.OriginatorSource;
@@ -231,13 +232,18 @@ public final class OutboundLinks implements FederationGateway {
         Jid from = stanza.from();
         DomainPair pair = from == null ? null : DomainPair.ofOutbound(stanza);
         if (from == null || pair == null || !isAllowed(pair)) {
-            return FederationGateway.notReachable(stanza);
+            StanzaError error = FederationGateway.notReachable(stanza);
+            if (source instanceof ConnectedPeer sender) {
+                sender.reportRefusal(stanza, error);
+            }
+            return error;
         }
         boolean isSendersOwn =
                 source instanceof ClientSession session && session.address().equals(from);
         if (source instanceof ClientSession session
                 && session.priority() == Priority.ANONYMOUS
                 && federation.isAccountDomain().test(pair.local())) {
+            session.reportRefusal(stanza, ANONYMOUS);
             return ANONYMOUS;
         }
         if (isTooLarge(stanza)) {

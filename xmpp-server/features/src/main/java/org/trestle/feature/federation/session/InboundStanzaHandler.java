@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.Priority;
 import org.trestle.feature.federation.policy.DomainPair;
 import org.trestle.feature.federation.session.FederationMeters.Event;
 import org.trestle.feature.federation.stream.ContentNamespace;
@@ -272,12 +273,13 @@ final class InboundStanzaHandler {
         Jid to = Objects.requireNonNull(stanza.to());
         boolean toAccounts = services.isAccountDomain().test(to.domain());
         boolean mayBeStored = mayBeStored(stanza, toAccounts);
-        if (toAccounts
-                && to.local() == null
-                && stanza instanceof Iq iq
-                && iq.isRequest()
-                && !PUBLIC_REQUESTS.contains(String.valueOf(iq.content().firstNamespace()))) {
-            refuse(stanza, StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+        if (toAccounts && isClosedToOtherServers(stanza, to)) {
+            StanzaError error = StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE);
+            streamSender.reportRefusal(stanza, error);
+            // As for an unknown account, presence gets no error (RFC 6121 8.5.1).
+            if (!(stanza instanceof Presence)) {
+                refuse(stanza, error);
+            }
         } else if (mayBeStored
                 && !services.limiter().admitsStored(Objects.requireNonNull(domains.get(from.domain())), bytes)) {
             refuse(stanza, OVER_QUOTA);
@@ -287,6 +289,15 @@ final class InboundStanzaHandler {
             return mayBeStored ? STORED_WEIGHT * bytes : bytes;
         }
         return bytes;
+    }
+
+    /** Guests and anonymous users cannot answer other servers, and most requests to the server are for its own users. */
+    private boolean isClosedToOtherServers(Stanza stanza, Jid to) {
+        return to.local() == null
+                ? stanza instanceof Iq iq
+                        && iq.isRequest()
+                        && !PUBLIC_REQUESTS.contains(String.valueOf(iq.content().firstNamespace()))
+                : services.endpoints().priorities().of(to) == Priority.ANONYMOUS;
     }
 
     /** Returns whether the stanza can end up in an archive, in offline storage, in a roster or in a service's data. */

@@ -47,7 +47,7 @@ public final class PubSubDispatcher {
         if (isSet
                 && isLocal(sender)
                 && context.services().accounts().isTemporary(sender.bare().toString())) {
-            iq.refuse(AccountsOnlyIqHandler.REFUSAL);
+            iq.refuse(context.services().reported(iq.iq(), AccountsOnlyIqHandler.REFUSAL));
             return;
         }
         String generatedId = isSet ? runner.generatedId(iq) : "";
