@@ -2,18 +2,30 @@ package org.trestle.feature.connector;
 
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.cluster.api.TableKind;
 import org.trestle.runtime.ports.NodeListQuery;
 
-/** Registers the support for connectors with the node. */
+/** Registers the support for connectors, and the monitoring of components, with the node. */
 public final class ConnectorCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature(NodeListFeature::new)
             .commands(ConnectorCommands::definitions)
+            .table(MissingComponentAlarms.TABLE, TableKind.LIVE_STATE)
+            .metric(
+                    "xmpp.component.missing",
+                    "1 if a call bridge or gateway that was connected has been missing for 30 s, and otherwise 0, by `name`.")
+            .alarm(
+                    MissingComponentAlarms.TYPE,
+                    "A call bridge or gateway that was connected has had no connection to any node for 30 s. `about` is its name.")
             .build();
 
     private ConnectorCapability() {}
 
     public static void install(NodeContext node, NodeListQuery nodes) {
+        MissingComponentAlarms missing = new MissingComponentAlarms(
+                node.cluster(), node.callBridges(), node.settings()::domainNames, node.timers(), node.metrics());
+        node.hooks().addAlarms(missing);
+        node.hooks().closeWithNode("the record of components", missing);
         node.hooks()
                 .addCommands(
                         ConnectorCommands.definitions(),
