@@ -44,6 +44,7 @@ import org.trestle.feature.register.RegistrationCapability;
 import org.trestle.feature.roster.RosterImportCommands;
 import org.trestle.feature.spam.SpamCapability;
 import org.trestle.feature.standard.XmppFeatureCatalog;
+import org.trestle.feature.trace.TraceCapability;
 import org.trestle.feature.turn.TurnCapability;
 import org.trestle.feature.upload.UploadCapability;
 import org.trestle.migration.MigrationCommands;
@@ -208,6 +209,7 @@ public final class Capabilities {
                                     core.access.operators,
                                     core.access.clusterKey,
                                     core.services.journal))),
+            capability(TraceCapability.DECLARATION, (node, core) -> TraceCapability.install(node)),
             // Meetings.
             capability(JitsiCapability.DECLARATION, (node, core) -> JitsiCapability.install(node)),
             capability(CallsCapability.DECLARATION, (node, core) -> CallsCapability.install(node, core.forCalls())),

@@ -205,6 +205,7 @@ final class RoutingAndSessionWiring {
                 dependencies.limits(),
                 timers,
                 new SessionMeters(dependencies.registry()),
+                endpoints.tap(),
                 dependencies.logins(),
                 replicator,
                 priorities,

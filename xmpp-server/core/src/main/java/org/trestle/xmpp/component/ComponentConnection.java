@@ -160,6 +160,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         if (isClosed()) {
             return;
         }
+        context().tap().fromPeer(domain, stanza);
         Jid from = stanza.from();
         if (from != null && !from.domain().equals(domain.domain())) {
             context().meters().invalidFrom();

@@ -16,6 +16,7 @@ public record EndpointContext(
         SessionLimits limits,
         Timers timers,
         SessionMeters meters,
+        StanzaTap tap,
         LoginListener logins,
         NodeReplicationStatus replication,
         JidPriorityClassifier priorities,

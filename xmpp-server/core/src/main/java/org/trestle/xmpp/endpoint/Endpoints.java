@@ -28,10 +28,15 @@ public final class Endpoints {
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong modificationCount = new AtomicLong();
     private final Consumer<Endpoint> removed;
+    private final StanzaTap tap = new StanzaTap();
 
     /** @param removed is called for each removed endpoint, on that endpoint's event loop */
     public Endpoints(Consumer<Endpoint> removed) {
         this.removed = removed;
+    }
+
+    public StanzaTap tap() {
+        return tap;
     }
 
     /** Registers an endpoint. Must be called before its ID appears in the directory. */

@@ -130,6 +130,7 @@ public final class Outbox {
         }
         if (!endpoint.isClosed()) {
             endpoint.wrote(stanza);
+            context.tap().toPeer(endpoint.address(), stanza);
             congestion.afterWrite(source);
         }
         return Delivery.ACCEPTED;

@@ -145,6 +145,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     /** Returns the path of the stanza, or null if it was refused or has to wait for an earlier one. */
     private @Nullable StanzaPath receive(Stanza stanza) {
+        context().tap().fromPeer(jid, stanza);
         Jid from = stanza.from();
         if (from != null && !from.equals(jid) && !from.equals(jid.bareJid())) {
             context().meters().invalidFrom();
