@@ -30,7 +30,7 @@ final class BridgeProcess implements AutoCloseable {
         this.wrapper = List.copyOf(wrapper);
         node.command("bridge", "init", name);
         Files.move(node.directory().resolve("bridge.conf"), config);
-        Files.writeString(config, Files.readString(config) + options + "\n");
+        Files.writeString(config, Files.readString(config).replaceAll("srv-domain = .*", "") + options + "\n");
     }
 
     String domain() {

@@ -27,7 +27,7 @@ final class ConnectorProcess implements AutoCloseable {
     ConnectorProcess(Path directory) throws IOException {
         this.directory = directory;
         componentPort = Ports.free(2, List.of("127.0.0.1"));
-        configure("component-port = " + componentPort + ", client-port = " + clientPort());
+        configure("component-port = " + componentPort + ", client-port = " + clientPort() + ", srv-domain = null");
     }
 
     private static Path initialize(NodeProcess node, String name, String... bridges) throws IOException {

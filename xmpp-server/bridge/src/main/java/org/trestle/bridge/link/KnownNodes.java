@@ -13,7 +13,7 @@ import org.trestle.protocol.connector.NodeList;
 
 /**
  * The addresses and certificates of the nodes: those in the configuration, followed by those that the cluster has
- * reported. All links of a process share one instance, on their thread.
+ * reported and those in DNS. All links of a process share one instance, on their thread.
  */
 public final class KnownNodes {
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
@@ -25,14 +25,16 @@ public final class KnownNodes {
      * @param clients the addresses of the client ports, in order of preference
      * @param fingerprints the fingerprints of the trusted certificates
      * @param clusterCa the fingerprint of the cluster's CA; see {@link NodeTrustPolicy}
+     * @param srvDomain the domain whose SRV records list further nodes
      */
     public record Configured(
             List<NodeAddress> components,
             List<NodeAddress> clients,
             List<String> fingerprints,
-            @Nullable String clusterCa) {
+            @Nullable String clusterCa,
+            @Nullable String srvDomain) {
         public Configured(List<NodeAddress> components, List<NodeAddress> clients, List<String> fingerprints) {
-            this(components, clients, fingerprints, null);
+            this(components, clients, fingerprints, null, null);
         }
     }
 
@@ -43,6 +45,7 @@ public final class KnownNodes {
     private final Map<NodeAddress, String> nodeIds = new HashMap<>();
 
     private NodeList learned;
+    private List<NodeAddress> discovered = List.of();
     private @Nullable String presentedFingerprint;
     private @Nullable Long refreshedNanos;
 
@@ -61,11 +64,34 @@ public final class KnownNodes {
         configured = reloaded.configured;
         learned = reloaded.learned;
         onChange = reloaded.onChange;
+        discovered = List.of();
         refreshedNanos = null;
     }
 
     /** Returns the addresses in order of preference. */
     List<NodeAddress> addresses(NodeDialer.Port port) {
+        // The SRV records for clients may lead to edges, so a client uses the hosts of the records for components.
+        Stream<NodeAddress> fromDns = port == NodeDialer.Port.COMPONENT
+                ? discovered.stream()
+                : discovered.stream()
+                        .flatMap(node ->
+                                configured.clients().stream().map(own -> new NodeAddress(node.host(), own.port())));
+        return Stream.concat(trustedAddresses(port).stream(), fromDns)
+                .distinct()
+                .toList();
+    }
+
+    @Nullable
+    String srvDomain() {
+        return configured.srvDomain();
+    }
+
+    void discovered(List<NodeAddress> components) {
+        discovered = components;
+    }
+
+    /** Returns the addresses from the configuration and from the cluster. Unlike these, an answer from DNS can be forged. */
+    List<NodeAddress> trustedAddresses(NodeDialer.Port port) {
         List<NodeAddress> own = port == NodeDialer.Port.COMPONENT ? configured.components() : configured.clients();
         // A loopback address that the cluster reports is useful only on the cluster's own host.
         boolean onNodeHost = own.stream().anyMatch(address -> isLoopback(address.host()));

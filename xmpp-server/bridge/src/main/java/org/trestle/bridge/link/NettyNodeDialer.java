@@ -28,6 +28,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.SystemTimers;
 
 /** Connects to nodes over TCP, and verifies their certificates. Confined to one event loop, which must use NIO. */
 public final class NettyNodeDialer implements NodeDialer {
@@ -35,11 +36,13 @@ public final class NettyNodeDialer implements NodeDialer {
     private final Executor resolver;
     private final NodeTrustPolicy componentTrust;
     private final NodeTrustPolicy clientTrust;
+    private final SrvNodeFinder finder;
 
     /** @param resolver runs the name lookups and the TLS setup, which block */
     public NettyNodeDialer(EventLoop loop, Executor resolver, KnownNodes nodes) {
         this.loop = loop;
         this.resolver = resolver;
+        finder = new SrvNodeFinder(nodes, new SystemTimers(loop), resolver, SrvNodeFinder.SYSTEM_RESOLVERS);
         componentTrust = new NodeTrustPolicy(nodes, Port.COMPONENT);
         clientTrust = new NodeTrustPolicy(nodes, Port.CLIENT);
     }
@@ -61,7 +64,7 @@ public final class NettyNodeDialer implements NodeDialer {
         try {
             InetAddress address = InetAddress.getByName(node.host());
             // A component's handshake does not reveal its secret, but a client's login does.
-            SSLEngine tls = socket.port == Port.COMPONENT && address.isLoopbackAddress()
+            SSLEngine tls = socket.port == Port.COMPONENT && socket.isTrustedAddress && address.isLoopbackAddress()
                     ? null
                     : socket.verifier.engine(node.port());
             return () -> socket.open(address, node.port(), tls);
@@ -77,12 +80,14 @@ public final class NettyNodeDialer implements NodeDialer {
         final Port port;
         final NodeSocket.Listener listener;
         final NodeCertificateVerifier verifier;
+        final boolean isTrustedAddress;
         private final NodeTrustPolicy trust;
         private @Nullable Channel channel;
         private @Nullable SSLEngine tls;
         private boolean closed;
         private boolean hasStartedTls;
         private boolean isVerified;
+        private boolean hasReceived;
         private boolean isClusterMember;
 
         ChannelSocket(NodeAddress node, Port port, String domain, NodeSocket.Listener listener) {
@@ -91,6 +96,7 @@ public final class NettyNodeDialer implements NodeDialer {
             this.listener = listener;
             trust = port == Port.COMPONENT ? componentTrust : clientTrust;
             verifier = trust.verifier(node, domain);
+            isTrustedAddress = trust.isTrustedAddress(node);
         }
 
         void open(InetAddress address, int number, @Nullable SSLEngine engine) {
@@ -161,6 +167,9 @@ public final class NettyNodeDialer implements NodeDialer {
         public void close() {
             if (!closed && !isVerified) {
                 trust.onFailure(node, hasStartedTls);
+                if (trust.hasTriedAll() && (tls != null || !hasReceived)) {
+                    finder.request();
+                }
             }
             closed = true;
             if (channel != null) {
@@ -184,6 +193,7 @@ public final class NettyNodeDialer implements NodeDialer {
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
+            hasReceived = true;
             listener.received(bytes);
         }
 

@@ -6,6 +6,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.DomainName;
 import org.trestle.runtime.config.Options;
 
 /** Reads the options that name the nodes, for the packaged call bridge and the connector. */
@@ -40,7 +41,8 @@ public final class NodeOptionsReader {
                         options,
                         prefix + "cluster-ca",
                         "a SHA-256 fingerprint of 64 hexadecimal digits",
-                        NodeOptionsReader::fingerprint));
+                        NodeOptionsReader::fingerprint),
+                optional(options, prefix + "srv-domain", "a domain, such as example.com", DomainName::of));
     }
 
     private static @Nullable String optional(

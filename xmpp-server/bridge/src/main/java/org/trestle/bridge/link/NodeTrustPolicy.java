@@ -39,13 +39,24 @@ final class NodeTrustPolicy {
         withoutMember.retainAll(addresses);
         needDomain.retainAll(withoutMember);
         if (clusterCa == null) {
-            return new NodeCertificateVerifier(domainName, null, nodes.fingerprints(), List.of(domain, node.host()));
+            List<String> names = isTrustedAddress(node) ? List.of(domain, node.host()) : List.of(domain);
+            return new NodeCertificateVerifier(domainName, null, nodes.fingerprints(), names);
         }
         String caName = MemberCertificateSelector.serverName(clusterCa);
-        return withoutMember.containsAll(addresses)
+        return hasTriedAll()
                 ? new NodeCertificateVerifier(
                         needDomain.contains(node) ? domainName : caName, clusterCa, nodes.fingerprints(), List.of())
                 : new NodeCertificateVerifier(caName, clusterCa, List.of(), List.of());
+    }
+
+    /** Returns false for an address that only an SRV record has named. */
+    boolean isTrustedAddress(NodeAddress node) {
+        return nodes.trustedAddresses(port).contains(node);
+    }
+
+    /** Returns whether no known address has led to a member. */
+    boolean hasTriedAll() {
+        return withoutMember.containsAll(nodes.addresses(port));
     }
 
     /** Records a successful handshake, and returns whether the server has proved that it is a member. */
@@ -62,7 +73,7 @@ final class NodeTrustPolicy {
 
     /** Records an attempt that has ended without a successful handshake. */
     void onFailure(NodeAddress node, boolean hasStartedTls) {
-        if (hasStartedTls && withoutMember.containsAll(nodes.addresses(port)) && !needDomain.remove(node)) {
+        if (hasStartedTls && hasTriedAll() && !needDomain.remove(node)) {
             needDomain.add(node);
         }
         withoutMember.add(node);

@@ -61,7 +61,7 @@ final class NodeTrustPolicyTest {
 
     private void configure(@Nullable String clusterCa) {
         nodes = new KnownNodes(
-                new KnownNodes.Configured(List.of(A, B), List.of(A, B), fingerprints(original), clusterCa),
+                new KnownNodes.Configured(List.of(A, B), List.of(A, B), fingerprints(original), clusterCa, null),
                 new NodeList(List.of()),
                 saved -> {});
         policy = new NodeTrustPolicy(nodes, NodeDialer.Port.CLIENT);

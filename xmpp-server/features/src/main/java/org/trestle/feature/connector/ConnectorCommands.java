@@ -53,7 +53,8 @@ public final class ConnectorCommands {
     private Confirmation init(ConsoleRequest request) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
         ClusterWideSettingsStore settings = new ClusterWideSettingsStore(cluster.tables());
-        if (settings.domain() == null) {
+        String domain = settings.domain();
+        if (domain == null) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "the server has no domain; set one with \"xmpp domain <domain>\" first");
         }
@@ -64,7 +65,7 @@ public final class ConnectorCommands {
             secrets.add(nameAndSecret(name));
         }
         AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
-        NodeListQuery.OptionValues values = nodes.optionValues(site, file == null, request);
+        NodeListQuery.OptionValues values = nodes.optionValues(domain, site, file == null, request);
         byte[] text =
                 ("# Written by \"trestle connector init\". The connector learns new nodes and certificates itself.\n"
                                 + (site.isEmpty() ? "" : "trestle.site = " + ConfigUtil.quoteString(site) + "\n")

@@ -110,10 +110,12 @@ public final class NodeListQuery {
     /**
      * Returns the nodes for the configuration of a program. It blocks, and reports the nodes that did not answer.
      *
+     * @param domain the primary domain
      * @param site the program's site label, or an empty string. The nodes of that site are listed first
      * @param onThisHost whether the program runs on this host and can reach this node over loopback
      */
-    public OptionValues optionValues(String site, boolean onThisHost, ConsoleRequest request) throws ConsoleException {
+    public OptionValues optionValues(String domain, String site, boolean onThisHost, ConsoleRequest request)
+            throws ConsoleException {
         ClusterStatus status = cluster.status();
         List<ClusterStatus.Peer> preferred = status.servers().stream()
                 .sorted(Comparator.comparing(
@@ -132,14 +134,20 @@ public final class NodeListQuery {
         return new OptionValues(
                 addresses(nodes, overLoopback, NodeList.Node::componentPort),
                 addresses(nodes, overLoopback, NodeList.Node::clientPort),
-                sharedLines(reported));
+                sharedLines(reported, domain));
     }
 
-    private static String sharedLines(NodeList reported) {
+    private static String sharedLines(NodeList reported, String domain) {
         String lines = "  fingerprints = "
                 + list(reported.nodes().stream().flatMap(node -> node.fingerprints().stream())) + "\n";
         String clusterCa = reported.clusterCa();
-        return clusterCa == null ? lines : lines + "  cluster-ca = " + ConfigUtil.quoteString(clusterCa) + "\n";
+        if (clusterCa == null) {
+            return lines; // The program may still be of a release without the other options.
+        }
+        boolean isOnLoopback =
+                reported.nodes().stream().allMatch(node -> node.host().startsWith("127."));
+        return lines + "  cluster-ca = " + ConfigUtil.quoteString(clusterCa) + "\n"
+                + (isOnLoopback ? "" : "  srv-domain = " + ConfigUtil.quoteString(domain) + "\n");
     }
 
     private static String addresses(List<NodeList.Node> nodes, String overLoopback, ToIntFunction<NodeList.Node> port) {

@@ -192,7 +192,8 @@ public final class BridgeSetupCommands implements Subsystem {
             bridge = Await.appliedEverywhere(
                     services.cluster(), parts.callBridges().add(name));
         }
-        byte[] text = configuration(bridge, domain, site, parts.nodes().optionValues(site, file == null, request))
+        byte[] text = configuration(
+                        bridge, domain, site, parts.nodes().optionValues(domain, site, file == null, request))
                 .getBytes(StandardCharsets.UTF_8);
         String written = "the configuration of the call bridge " + bridge.name() + "." + domain + " is in ";
         if (file != null) {
