@@ -34,7 +34,6 @@ import org.trestle.testing.crash.RecordFileOperations;
  * Crashes a member at every point of each operation on its log. It must start, have all that it has acknowledged, refuse
  * its vote to a log without that, and catch up with the others.
  */
-@Tag("slow")
 @ExtendWith(LogCrashTest.InSimulatedTime.class)
 final class LogCrashTest {
     static final class InSimulatedTime extends RecordFileOperations {
@@ -104,6 +103,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void foundingACluster(@TempDir Path directory) throws Exception {
         create(directory);
         scenario.restartWith(Start.BOOTSTRAP);
@@ -114,6 +114,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void appendingAndRollingOnAFollower(@TempDir Path directory) throws Exception {
         form(directory, 1, 2, VICTIM);
         isolateVictim();
@@ -139,6 +140,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void compacting(@TempDir Path directory) throws Exception {
         form(directory, 1, 2, VICTIM);
         scenario.commit(scenario.victim(), 2);
@@ -148,6 +150,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void installingASnapshot(@TempDir Path directory) throws Exception {
         form(directory, 1, 2, VICTIM);
         scenario.commit(scenario.victim(), 2);
@@ -160,6 +163,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void installingASnapshotOverALongerLog(@TempDir Path directory) throws Exception {
         form(directory, VICTIM, 1, 2);
         deposeWithUncommittedEntries(18);
@@ -168,6 +172,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void voting(@TempDir Path directory) throws Exception {
         form(directory, 1, 2, VICTIM);
         scenario.victim().log().avoidLeadership(true);
@@ -179,6 +184,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void standingForElection(@TempDir Path directory) throws Exception {
         form(directory, 1, 2, VICTIM);
         node(2).log().avoidLeadership(true);
@@ -190,12 +196,14 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void joining(@TempDir Path directory) throws Exception {
         form(directory, 1, 2);
         checkJoin("create raft-1.log");
     }
 
     @Test
+    @Tag("slow")
     void joiningWithASnapshot(@TempDir Path directory) throws Exception {
         form(directory, 1, 2);
         compactOthers();
@@ -211,6 +219,7 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void admittingAnotherMember(@TempDir Path directory) throws Exception {
         form(directory, 1, VICTIM);
         scenario.check("write raft.conf.*", () -> join(2));
@@ -243,6 +252,7 @@ final class LogCrashTest {
     void entriesThatWereCompactedDoNotReplaceTheLogAfterARestart(@TempDir Path directory) {
         stopAfterCompaction(directory);
         RaftContext raft = cluster.start(VICTIM, Start.RESUME).log().context();
+        cluster.timers.advance(Duration.ofSeconds(5)); // The requests of its start fail meanwhile.
         long last = raft.getLogWriter().getLastIndex();
         List<RaftLogEntry> entries = new ArrayList<>(List.of(new InitializeEntry(1, 1)));
         scenario.ask(cluster, new AppendRequest(raft.getTerm(), node(1).id.value(), 2, 0, entries, 0));
