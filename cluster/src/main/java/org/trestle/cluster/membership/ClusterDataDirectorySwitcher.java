@@ -54,7 +54,7 @@ public final class ClusterDataDirectorySwitcher {
             return;
         }
         ClusterCa ca = ClusterCa.create(now);
-        Files.createDirectories(directory);
+        DurableFiles.createDirectories(directory);
         DurableFiles.write(directory.resolve(BOOTSTRAP_CA_FILE), ca.encode());
         NodeIdentity.create(NodeId.random(random), ca, now).save(directory);
     }

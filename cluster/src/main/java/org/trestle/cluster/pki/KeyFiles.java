@@ -20,7 +20,7 @@ final class KeyFiles {
     private KeyFiles() {}
 
     static void directory(Path directory) throws IOException {
-        Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_DIRECTORY));
+        DurableFiles.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_DIRECTORY));
         Files.setPosixFilePermissions(directory, OWNER_DIRECTORY);
     }
 

@@ -165,10 +165,13 @@ public final class NodeIdentity implements TransportIdentity {
      */
     public void save(Path directory) throws IOException {
         KeyFiles.directory(directory);
-        if (!keepsKeyOf(directory)) {
-            DurableFiles.delete(directory.resolve(ID));
-            KeyFiles.write(directory.resolve(KEY), Pem.encode(Pem.object(key)));
+        if (keepsKeyOf(directory)) {
+            replace(directory);
+            return;
         }
+        DurableFiles.delete(directory.resolve(ID));
+        DurableFiles.delete(directory.resolve(RENEWAL));
+        KeyFiles.write(directory.resolve(KEY), Pem.encode(Pem.object(key)));
         KeyFiles.write(directory.resolve(CA_FILE), Pem.encode(authorities));
         KeyFiles.write(directory.resolve(CERTIFICATE), chainPem());
         KeyFiles.write(directory.resolve(ID), node.value() + "\n");
@@ -181,7 +184,9 @@ public final class NodeIdentity implements TransportIdentity {
         }
         String keyPem = Pem.encode(Pem.object(key));
         KeyFiles.write(directory.resolve(RENEWAL), keyPem + chainPem() + Pem.encode(authorities.subList(0, 1)));
-        KeyFiles.write(directory.resolve(KEY), keyPem);
+        if (!keepsKeyOf(directory)) {
+            KeyFiles.write(directory.resolve(KEY), keyPem);
+        }
         KeyFiles.write(directory.resolve(CERTIFICATE), chainPem());
         KeyFiles.write(directory.resolve(CA_FILE), Pem.encode(authorities));
         DurableFiles.delete(directory.resolve(RENEWAL));

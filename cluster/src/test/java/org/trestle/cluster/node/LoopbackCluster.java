@@ -1,5 +1,6 @@
 package org.trestle.cluster.node;
 
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -31,6 +32,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.clock.ClockFile;
 import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.raft.AtomixLogFactory;
 
@@ -56,7 +58,16 @@ final class LoopbackCluster implements AutoCloseable {
     private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(4, NioIoHandler.newFactory());
     private final Timers timers = new SystemTimers(loops.next());
     private final List<ClusterNode> open = new ArrayList<>();
+    private final ReplicatedLogFactory engine;
     private volatile Duration clockOffset = Duration.ZERO;
+
+    LoopbackCluster() {
+        this(new AtomixLogFactory());
+    }
+
+    LoopbackCluster(ReplicatedLogFactory engine) {
+        this.engine = engine;
+    }
 
     /** Sets by how much the wall clocks of all nodes are ahead. */
     void setClocks(Duration ahead) {
@@ -117,7 +128,7 @@ final class LoopbackCluster implements AutoCloseable {
                 settings,
                 loops.next(),
                 clock,
-                new AtomixLogFactory(),
+                engine,
                 metrics,
                 new NettyTransportFactory(loops, clock, metrics),
                 crashes,

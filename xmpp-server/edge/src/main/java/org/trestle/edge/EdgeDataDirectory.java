@@ -59,8 +59,8 @@ public final class EdgeDataDirectory {
      */
     public EnrollmentToken initialize(Instant now, SecureRandom random) throws IOException {
         if (!Files.exists(identityFile)) {
-            Files.createDirectories(
-                    identityFile.getParent(),
+            DurableFiles.createDirectories(
+                    identityFile.resolveSibling(""),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             DurableFiles.write(identityFile, FORMAT.write(TunnelIdentity.create("trestle-edge", random)::write));
         }

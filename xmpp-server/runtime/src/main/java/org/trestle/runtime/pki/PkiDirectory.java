@@ -54,9 +54,7 @@ public final class PkiDirectory {
     /** Opens the file area of a data directory and creates it if necessary. */
     public static PkiDirectory in(Path data) throws IOException {
         Path directory = data.resolve("pki");
-        if (!Files.isDirectory(directory)) {
-            Files.createDirectory(directory, OWNERS_FOLDER);
-        }
+        DurableFiles.createDirectories(directory, OWNERS_FOLDER);
         return new PkiDirectory(directory);
     }
 
@@ -203,8 +201,9 @@ public final class PkiDirectory {
     }
 
     private void mark(String name) throws IOException {
-        Files.createDirectories(directory.resolve(OUTPUT_MARKERS), OWNERS_FOLDER);
+        DurableFiles.createDirectories(directory.resolve(OUTPUT_MARKERS), OWNERS_FOLDER);
         Files.write(marker(name), new byte[0]);
+        DurableFiles.force(directory.resolve(OUTPUT_MARKERS));
     }
 
     private void unmark(String name) throws IOException {

@@ -91,10 +91,8 @@ public final class SelfSignedIdentityStore {
 
     private ServerIdentity write(String name, Certificates.KeyAndCertificate created, Instant now) throws PkiException {
         try {
-            if (!Files.isDirectory(directory)) {
-                Files.createDirectory(
-                        directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            }
+            DurableFiles.createDirectories(
+                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             // A crash must not leave a key beside another key's certificate.
             DurableFiles.delete(directory.resolve(name + ".crt"));
             DurableFiles.write(directory.resolve(name + ".key"), PemText.write(created.key()));

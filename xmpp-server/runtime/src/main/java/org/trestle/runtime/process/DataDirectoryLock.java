@@ -7,11 +7,11 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.DurableFiles;
 
 /** An exclusive lock on the data directory. Two nodes in one directory would corrupt each other's log. */
 public final class DataDirectoryLock implements AutoCloseable {
@@ -28,10 +28,8 @@ public final class DataDirectoryLock implements AutoCloseable {
     /** Locks the directory. If it does not exist, it is created with access for its owner only. */
     public static DataDirectoryLock acquire(Path path) throws StartException {
         try {
-            if (!Files.isDirectory(path)) {
-                Files.createDirectories(
-                        path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            }
+            DurableFiles.createDirectories(
+                    path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             FileChannel channel = FileChannel.open(
                     path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
             FileLock held = tryLock(channel);

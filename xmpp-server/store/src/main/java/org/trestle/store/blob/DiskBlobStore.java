@@ -84,8 +84,14 @@ public final class DiskBlobStore implements BlobStore {
     public Staged stage(String name, long size) throws IOException {
         Path target = file(name);
         requireSpace(size);
-        Path incoming = Files.createDirectories(directory.resolve(INCOMING));
+        Path incoming = directory.resolve(INCOMING);
+        createDirectory(incoming);
         return new Staged(incoming.resolve(name + "." + stagedCount.incrementAndGet()), target, size);
+    }
+
+    /** The lock keeps a second upload from relying on a new directory before it is durable. */
+    private synchronized void createDirectory(Path path) throws IOException {
+        DurableFiles.createDirectories(path);
     }
 
     /** A blob that is being written. Only one thread at a time may use it. */
@@ -135,12 +141,7 @@ public final class DiskBlobStore implements BlobStore {
                 throw new EOFException("the content ended after " + writtenBytes + " of " + size + " bytes");
             }
             channel.force(true);
-            Path parent = Objects.requireNonNull(target.getParent());
-            if (!Files.isDirectory(parent)) {
-                Files.createDirectories(parent);
-                DurableFiles.force(directory);
-                DurableFiles.force(directory.resolve(".."));
-            }
+            createDirectory(Objects.requireNonNull(target.getParent()));
             DurableFiles.rename(temporary, target);
             return HexFormat.of().formatHex(digest.digest());
         }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -127,7 +126,7 @@ final class StoreFiles {
     void delete(long history) throws IOException {
         if (directory != null) {
             for (String part : PARTS) {
-                Files.deleteIfExists(file(directory, history, DATABASE + part));
+                DurableFiles.delete(file(directory, history, DATABASE + part));
             }
         }
     }
@@ -182,7 +181,7 @@ final class StoreFiles {
     void reinstatePrevious(long history) throws IOException {
         if (directory != null) {
             for (String journal : JOURNALS) {
-                Files.deleteIfExists(file(directory, history, DATABASE + journal));
+                DurableFiles.delete(file(directory, history, DATABASE + journal));
             }
             move(file(directory, history, PREVIOUS), file(directory, history, DATABASE));
         }
@@ -235,11 +234,8 @@ final class StoreFiles {
     }
 
     private static void create(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            Files.createDirectories(
-                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            DurableFiles.force(directory.toAbsolutePath().resolveSibling(""));
-        }
+        DurableFiles.createDirectories(
+                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
     /**
@@ -257,10 +253,9 @@ final class StoreFiles {
     private static void move(Path from, Path to) throws IOException {
         for (String part : PARTS) {
             if (Files.exists(Path.of(from + part))) {
-                Files.move(Path.of(from + part), Path.of(to + part), StandardCopyOption.ATOMIC_MOVE);
+                DurableFiles.rename(Path.of(from + part), Path.of(to + part));
             }
         }
-        DurableFiles.force(to.toAbsolutePath().resolveSibling(""));
     }
 
     private static Path file(Path directory, long history, String suffix) {
