@@ -51,6 +51,19 @@ final class StoreFailureTest extends StoreFixture {
     }
 
     @Test
+    void aCrashAfterASnapshotLeavesAllThatTheCompactedLogHad() throws Exception {
+        start(1);
+        chat("first", "second");
+        StoreCluster.Member member = cluster.node(0);
+        member.state.beforeSnapshot();
+        byte[] atCrash = Files.readAllBytes(member.file());
+        member.stop();
+        Files.write(member.file(), atCrash);
+        member.startFromSnapshotOf(member);
+        assertEquals(List.of("first", "second"), texts(0, ALICE));
+    }
+
+    @Test
     void aFailedMinorityNeitherStopsTheLogNorFillsTheHeap() throws Exception {
         start(3);
         blockDirectory(2);
