@@ -22,6 +22,7 @@ import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.connect.RemoteServerDialer;
 import org.trestle.feature.federation.stream.FederationTls;
+import org.trestle.feature.groups.GroupsCapability;
 import org.trestle.feature.muc.admin.RoomsCapability;
 import org.trestle.feature.standard.XmppFeatureCatalog;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
@@ -88,7 +89,11 @@ public final class SimulatedServer {
         server = XmppServer.open(
                         settings,
                         Capability.featuresOf(
-                                List.of(XmppFeatureCatalog.STANDARD, RoomsCapability.DECLARATION), new NodeParts()),
+                                List.of(
+                                        XmppFeatureCatalog.STANDARD,
+                                        RoomsCapability.DECLARATION,
+                                        GroupsCapability.DECLARATION),
+                                new NodeParts()),
                         cluster,
                         store,
                         new AnyPassword(),

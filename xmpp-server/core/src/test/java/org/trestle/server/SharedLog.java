@@ -191,14 +191,14 @@ public final class SharedLog {
     }
 
     private void complete() {
-        waiting.removeIf(wait -> {
+        // A completion may submit the next command, which calls this method again.
+        for (Waiting wait : List.copyOf(waiting)) {
             boolean all = applied.entrySet().stream()
                     .allMatch(entry -> cut.contains(entry.getKey()) || entry.getValue() >= wait.index);
-            if (all) {
+            if (all && waiting.remove(wait)) {
                 wait.done.complete(null);
             }
-            return all;
-        });
+        }
     }
 
     public ReplicatedLog end(NodeId self) {

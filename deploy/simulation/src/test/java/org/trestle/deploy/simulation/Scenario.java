@@ -20,6 +20,7 @@ import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.loader.Patches;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.deploy.simulation.workload.History;
+import org.trestle.deploy.simulation.workload.PictureRule;
 import org.trestle.deploy.simulation.workload.Workload;
 
 /** One seed: a cluster starts, suffers a few episodes of faults under load, recovers, and is checked. */
@@ -125,7 +126,7 @@ final class Scenario {
         workload.stopSending();
         await("all stanzas are acknowledged", () -> workload.unsettled().isEmpty(), workload::unsettled);
         awaitDeliveries(faults);
-        await("LastPresenceRule holds", () -> workload.outdatedPresence().isEmpty(), workload::outdatedPresence);
+        awaitPictures(workload.checkPictures());
         if (remote != null) {
             // A link that repeats a stanza after its recipient has left would leave an offline message behind.
             await("the links are idle", () -> allNodes.stream().noneMatch(SimNode::hasQueuedForOtherServer), List::of);
@@ -183,6 +184,13 @@ final class Scenario {
         for (int seconds = 1; seconds <= 32 && guarantee(faults).lacksDeliveries(); seconds *= 2) {
             world.timers().advance(Duration.ofSeconds(seconds));
         }
+    }
+
+    private void awaitPictures(PictureRule rule) {
+        await("PictureRule holds", () -> rule.violations().isEmpty(), rule::violations);
+        rule.sendInitialPresence();
+        await("PictureRule holds for new logins", () -> rule.violations().isEmpty(), rule::violations);
+        rule.logOut();
     }
 
     private List<String> leftoversExceptPresence() {

@@ -17,6 +17,9 @@ public interface CsiQueue {
     /** Returns the heap that the queue holds, in bytes. */
     long footprint();
 
+    /** Returns the queued stanzas in order. */
+    List<Stanza> stanzas();
+
     /** Removes and returns the queued stanzas in order. */
     List<Stanza> drain();
 }

@@ -225,6 +225,20 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
      */
     protected void onLogPosition(LogPosition position) {}
 
+    /** Called before a stanza is written or deferred. The endpoint may deliver other stanzas ahead of it. */
+    protected void beforeDelivery(Stanza stanza) {}
+
+    /** Returns whether the {@link CsiQueue} may take a stanza. */
+    protected boolean mayDefer(Stanza stanza) {
+        return true;
+    }
+
+    /** Called when the {@link CsiQueue} has queued or discarded a stanza. */
+    protected void onDeferred(Stanza stanza, StanzaOrigin origin) {}
+
+    /** Called when the stanzas of the {@link CsiQueue} have been written. */
+    protected void onDeferredSent() {}
+
     /** Writes a stanza to the stream, and returns false if the stream has closed. */
     protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
         return stream.send(stanza);

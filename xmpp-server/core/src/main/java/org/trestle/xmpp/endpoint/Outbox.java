@@ -76,9 +76,11 @@ public final class Outbox {
             context.meters().queueFull();
             return Delivery.REFUSED;
         }
+        endpoint.beforeDelivery(stanza);
         CsiQueue deferred = queue;
         if (deferred != null) {
-            if (!admission.isUnderPressure() && deferred.defer(stanza)) {
+            if (!admission.isUnderPressure() && endpoint.mayDefer(stanza) && deferred.defer(stanza)) {
+                endpoint.onDeferred(stanza, origin);
                 endpoint.stateChanged();
                 return Delivery.ACCEPTED;
             }
@@ -170,6 +172,11 @@ public final class Outbox {
         return queue != null;
     }
 
+    /** Returns the stanzas that wait because the client is inactive. */
+    public List<Stanza> deferred() {
+        return queue == null ? List.of() : queue.stanzas();
+    }
+
     long deferredBytes() {
         return queue == null ? 0 : queue.footprint();
     }
@@ -180,5 +187,6 @@ public final class Outbox {
             endpoint.stateChanged();
             stanzas.forEach(stanza -> send(stanza, null, false, StanzaOrigin.none(), false));
         }
+        endpoint.onDeferredSent();
     }
 }

@@ -9,6 +9,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ContactChange;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.UserSession;
@@ -43,6 +44,21 @@ record PresenceRulesHookDecorator(
         if (presence.type() == Presence.Type.AVAILABLE) {
             listeners.forEach(listener -> listener.accept(session));
         }
+    }
+
+    @Override
+    public List<ContactChange> recentChanges(BareJid account) {
+        return rules.recentChanges(account);
+    }
+
+    @Override
+    public void catchUp(UserSession session, List<ContactChange> missed) {
+        rules.catchUp(session, missed);
+    }
+
+    @Override
+    public List<Jid> otherSubscribers(BareJid account) {
+        return rules.otherSubscribers(account);
     }
 
     @Override

@@ -54,6 +54,7 @@ final class HandoverStates {
 
     /** Provides the state of a local session, and closes it. Runs on the session's event loop. */
     void provide(String moveId, ClientSession session, int committed) {
+        session.setCsiQueue(null); // A resumed stream is active, so the deferred presence joins the queue.
         if (session.isClosed()) {
             refuse(moveId);
             return;

@@ -77,6 +77,7 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     private boolean isDirty;
     private boolean isStateDirty;
+    private boolean hasDeferredPresence;
 
     ReplicaWriter(ResumableStream stream, SessionReplicator replicator) {
         this.stream = stream;
@@ -243,6 +244,27 @@ final class ReplicaWriter implements StreamManagementReplication {
             SessionReplica.writePresence(
                     replicator.nextRecord(session), available, new PresenceSender(sender.toString(), senderSession));
         }
+    }
+
+    @Override
+    public boolean keepsDeferredPresence() {
+        return !session.isResumable() || replicator.replicatesDeferredPresence();
+    }
+
+    @Override
+    public void presenceDeferred(Stanza presence, StanzaOrigin origin) {
+        if (isWriting() && replicator.replicatesDeferredPresence()) {
+            hasDeferredPresence = true;
+            SessionReplica.writeDeferred(replicator.nextRecord(session), origin, presence);
+        }
+    }
+
+    @Override
+    public void deferredPresenceSent() {
+        if (hasDeferredPresence && isWriting()) {
+            SessionReplica.writeDeferredSent(replicator.nextRecord(session));
+        }
+        hasDeferredPresence = false;
     }
 
     @Override

@@ -8,8 +8,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +44,10 @@ final class SessionReplica {
      * cluster feature level 5.
      */
     private static final int REMOVED = 16;
+
+    // The records of presence that waits for an inactive client. They require feature level 8.
+    private static final int DEFERRED = 20;
+    private static final int DEFERRED_SENT = 21;
 
     // Estimates of the heap overhead of Java objects, in addition to the data: per replica, per queued stanza and per
     // presence record.
@@ -83,6 +89,10 @@ final class SessionReplica {
     private long presentBytes;
     private DuplicateFilter duplicateFilter;
     private final Set<PresenceSender> present = new LinkedHashSet<>(0);
+
+    /** The latest presence of each sender that waits for an inactive client. It follows the unacknowledged stanzas. */
+    private Map<String, byte[]> deferred = Map.of();
+
     private final Deque<LogStanza> fromLog = new ArrayDeque<>(1);
     private long logIndex;
     private int indexInEntry;
@@ -138,6 +148,7 @@ final class SessionReplica {
                 + (bytes - sharedBytes)
                 + (long) unacknowledged.size() * STANZA_OVERHEAD_BYTES
                 + duplicateFilter.footprint()
+                + (long) deferred.size() * PRESENT_OVERHEAD_BYTES
                 + presentBytes;
     }
 
@@ -160,7 +171,20 @@ final class SessionReplica {
 
     /** Writes the record of an outbound stanza. */
     static void writeSent(ByteBuf out, StanzaOrigin origin, UnacknowledgedQueue.SentStanza sent) {
-        out.writeByte(SENT);
+        writeStanza(out.writeByte(SENT), origin, sent);
+    }
+
+    /** The client cannot have deferred presence, so it is stored like a stanza from the log that has not been sent. */
+    static void writeDeferred(ByteBuf out, StanzaOrigin origin, Stanza presence) {
+        StanzaCodec.text(out.writeByte(DEFERRED), String.valueOf(presence.from()));
+        writeStanza(out, origin, UnacknowledgedQueue.SentStanza.fromLog(presence, true));
+    }
+
+    static void writeDeferredSent(ByteBuf out) {
+        out.writeByte(DEFERRED_SENT);
+    }
+
+    private static void writeStanza(ByteBuf out, StanzaOrigin origin, UnacknowledgedQueue.SentStanza sent) {
         StanzaCodec.text(out, origin.sequenceId());
         out.writeInt(origin.sequenceNumber());
         LogPosition position = origin.logPosition();
@@ -196,17 +220,11 @@ final class SessionReplica {
         int kind = in.readByte();
         switch (kind) {
             case STATE -> state = bytes(in);
-            case SENT -> {
-                String sender = StanzaCodec.text(in);
-                int number = in.readInt();
-                if (!sender.isEmpty()) {
-                    duplicateFilter.isNew(sender, number);
-                }
-                advanceLogPosition(StanzaCodec.number(in), (int) StanzaCodec.number(in));
-                byte[] sent = new byte[in.readInt()];
-                in.readBytes(sent);
-                unacknowledged.add(sent);
-                bytes += sent.length;
+            case SENT -> unacknowledged.add(readStanza(in));
+            case DEFERRED -> defer(StanzaCodec.text(in), readStanza(in));
+            case DEFERRED_SENT -> {
+                deferred.values().forEach(each -> bytes -= each.length);
+                deferred = Map.of();
             }
             case COUNTS -> {
                 handled = in.readInt();
@@ -217,6 +235,27 @@ final class SessionReplica {
             case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             default -> throw new IllegalArgumentException("unknown replication record type " + kind);
         }
+    }
+
+    /** Returns the encoded stanza of a record, after counting its size and recording its origin. */
+    private byte[] readStanza(ByteBuf in) {
+        String sender = StanzaCodec.text(in);
+        int number = in.readInt();
+        if (!sender.isEmpty()) {
+            duplicateFilter.isNew(sender, number);
+        }
+        advanceLogPosition(StanzaCodec.number(in), (int) StanzaCodec.number(in));
+        byte[] sent = new byte[in.readInt()];
+        in.readBytes(sent);
+        bytes += sent.length;
+        return sent;
+    }
+
+    private void defer(String from, byte[] presence) {
+        deferred = deferred.isEmpty() ? new LinkedHashMap<>() : deferred;
+        byte[] replaced = deferred.remove(from);
+        bytes -= replaced == null ? 0 : replaced.length;
+        deferred.put(from, presence);
     }
 
     private void remove(BitSet ages) {
@@ -370,8 +409,9 @@ final class SessionReplica {
         StanzaCodec.text(out, address);
         bytes(out, state);
         out.writeInt(handled).writeInt(acknowledged);
-        StanzaCodec.number(out, unacknowledged.size() + fromLog.size());
+        StanzaCodec.number(out, unacknowledged.size() + deferred.size() + fromLog.size());
         unacknowledged.forEach(each -> bytes(out, each));
+        deferred.values().forEach(each -> bytes(out, each));
         for (LogStanza each : fromLog) {
             ByteBuf sent = Unpooled.buffer(256);
             write(sent, UnacknowledgedQueue.SentStanza.fromLog(each.stanza, each.copy));

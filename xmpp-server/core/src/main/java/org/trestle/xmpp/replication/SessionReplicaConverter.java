@@ -106,13 +106,12 @@ final class SessionReplicaConverter {
         }
         ReplicaWriter.of(session).restore(replica);
         session.continueOrderAfterMove();
+        // Enabling the stream sends the first snapshot, which must have the senders.
+        context.failover().restorePresenceSenders(session, replica.presenceSenders());
         stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), clientCount != null);
 
-        context.failover().restorePresenceSenders(session, replica.presenceSenders());
+        context.broadcasts().continueAfterMove(session);
         context.rules().migrated(session);
-        if (session.presence() != null) {
-            context.broadcasts().watchAfterMove(session);
-        }
         if (session.isClosed()) {
             stream.releaseQueue(); // The session has ended while its state was in transit.
         }

@@ -32,6 +32,7 @@ import org.trestle.xmpp.endpoint.NodeReplicationStatus;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.endpoint.SessionReplicas;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
@@ -349,6 +350,13 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     void replicateSnapshot(ClientSession session) {
         ByteBuf out = nextRecord(session).writeByte(ReplicaStore.SNAPSHOT);
         SessionReplicaConverter.capture(session, router).write(out);
+        session.outbox()
+                .deferred()
+                .forEach(each -> ReplicaWriter.of(session).presenceDeferred(each, StanzaOrigin.none()));
+    }
+
+    boolean replicatesDeferredPresence() {
+        return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
     }
 
     /** Replicates a stanza for a session that has no state yet. Runs on the session's event loop. */

@@ -119,7 +119,14 @@ public final class Router implements StanzaRouter {
                 () -> dependencies.cluster().level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS,
                 meters);
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
-        presenceTracker = new PresenceTracker(dependencies, link, meters, domain -> !isLocalDomain(domain));
+        presenceTracker = new PresenceTracker(
+                dependencies,
+                link,
+                meters,
+                subscriptions,
+                domain -> !isLocalDomain(domain),
+                address -> domainClassifier.of(address.domain()) == DomainKind.COMPONENT,
+                probe -> dispatch(probe, null));
         broadcaster = new PresenceBroadcaster(
                 dependencies,
                 link,
@@ -128,7 +135,7 @@ public final class Router implements StanzaRouter {
                 presenceTracker,
                 meters,
                 probe -> dispatch(probe, null));
-        presenceTracker.setDerivedTracking(broadcaster::announcesEndOf, broadcaster::isCached);
+        presenceTracker.setBroadcasts(broadcaster);
 
         FailoverBuffer failoverBuffer =
                 new FailoverBuffer(dependencies, this::realAddressesOf, new FailoverBuffer.Listener() {
@@ -215,6 +222,9 @@ public final class Router implements StanzaRouter {
     /** @param session the recipient, or null if it is a component */
     private void sendUnavailable(@Nullable Endpoint session, Envelope unavailable) {
         if (hooks.applyFilters(unavailable.stanza(), null) != null) {
+            if (session != null) {
+                presenceTracker.discard(unavailable, session);
+            }
             return;
         }
         if (session == null) {

@@ -162,6 +162,11 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     @Override
+    public @Nullable CompletionStage<?> prepare(Presence presence) {
+        return willResend() ? null : presenceState.prepare(presence);
+    }
+
+    @Override
     public void handle(Stanza stanza) {
         if ((order.deferredPosition() != null && (discardsWaitingStanzas || willResend())) || wasRefused()) {
             return;
@@ -224,7 +229,7 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (isClosed()) {
             return Delivery.CLOSED;
         }
-        presenceState.handleProbe(probe);
+        lifecycle.whenRestored(() -> presenceState.handleProbe(probe));
         return Delivery.ACCEPTED;
     }
 
@@ -380,10 +385,31 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (unanswered != null) {
             unanswered.delivered(stanza);
         }
-        if (pacedOutput != null) {
-            pacedOutput.beforeWrite(stanza);
-        }
         return manager.write(stanza, source, copy, origin);
+    }
+
+    @Override
+    protected void beforeDelivery(Stanza stanza) {
+        if (pacedOutput != null) {
+            pacedOutput.beforeDelivery(stanza);
+        }
+    }
+
+    @Override
+    protected boolean mayDefer(Stanza stanza) {
+        return !(stanza instanceof Presence) || manager.replication().keepsDeferredPresence();
+    }
+
+    @Override
+    protected void onDeferred(Stanza stanza, StanzaOrigin origin) {
+        if (stanza instanceof Presence) {
+            manager.replication().presenceDeferred(stanza, origin);
+        }
+    }
+
+    @Override
+    protected void onDeferredSent() {
+        manager.replication().deferredPresenceSent();
     }
 
     @Override

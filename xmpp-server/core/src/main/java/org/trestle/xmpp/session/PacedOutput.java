@@ -116,7 +116,7 @@ public final class PacedOutput {
     }
 
     /** Keeps a stanza from overtaking the paced stanzas of its sender. */
-    void beforeWrite(Stanza stanza) {
+    void beforeDelivery(Stanza stanza) {
         if (!running && !sources.isEmpty() && stanza.from() instanceof FullJid sender) {
             sources.forEach(source -> source.sendBefore(sender));
         }

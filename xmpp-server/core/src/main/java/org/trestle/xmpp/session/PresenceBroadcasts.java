@@ -1,6 +1,7 @@
 package org.trestle.xmpp.session;
 
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 
 /**
@@ -14,14 +15,17 @@ public interface PresenceBroadcasts {
      */
     boolean isEnabled();
 
+    /** Returns whether an address belongs to a component, which need not be connected. */
+    boolean isComponent(Jid address);
+
     /** Sends a session's available or unavailable presence to its local subscribers. */
     void broadcast(ClientSession session, Presence presence);
 
     /** Sends a session that has become available the presence of its local contacts, now and whenever it changes. */
     void watch(ClientSession session);
 
-    /** Continues {@link #watch} for a session that has moved here, beginning with the changes that it may have missed. */
-    void watchAfterMove(ClientSession session);
+    /** Sends a session that has moved here what it may have missed, and repeats what others may have missed of it. */
+    void continueAfterMove(ClientSession session);
 
     /** Ends {@link #watch}. */
     void unwatch(ClientSession session);

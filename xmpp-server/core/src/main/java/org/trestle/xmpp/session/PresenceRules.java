@@ -37,6 +37,19 @@ public interface PresenceRules {
      */
     default void migrated(UserSession session) {}
 
+    /** Returns the recent changes of an account's roster that this node has seen. Thread-safe. */
+    default List<ContactChange> recentChanges(BareJid account) {
+        return List.of();
+    }
+
+    /** Sends a migrated session the current state of these contacts. Runs on the session's event loop. */
+    default void catchUp(UserSession session, List<ContactChange> changes) {}
+
+    /** Returns the subscribers of the account that are not local accounts. Thread-safe. */
+    default List<Jid> otherSubscribers(BareJid account) {
+        return List.of();
+    }
+
     /** Returns whether a bare or full JID is subscribed to the presence of the account. Thread-safe. */
     boolean isSubscriber(BareJid account, Jid watcher);
 

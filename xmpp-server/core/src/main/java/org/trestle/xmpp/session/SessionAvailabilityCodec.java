@@ -1,13 +1,22 @@
 package org.trestle.xmpp.session;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
 import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.jid.Jid;
 
 /**
  * Encodes the attributes that a session publishes in the cluster's session directory. They are empty for a session that
  * is not available and has no flags set. Otherwise the first byte is the presence priority (RFC 6121 4.7.2.3), and an
  * optional second byte holds flags. If the session wants PEP notifications, the third byte is the length of its encoded
- * notification filter, which follows. Later releases may append bytes, which this release ignores.
+ * notification filter, which follows. After that comes an optional list of the component addresses that have the session's
+ * directed presence, each with a length of two bytes, and ended by a length of zero. Later releases may append bytes, which this release ignores.
  */
 public final class SessionAvailabilityCodec {
     /** The lowest priority (RFC 6121 4.7.2.3). */
@@ -79,6 +88,41 @@ public final class SessionAvailabilityCodec {
                 ? CONNECTED
                 : Arrays.copyOfRange(
                         attributes, INTERESTS + 1, INTERESTS + 1 + Byte.toUnsignedInt(attributes[INTERESTS]));
+    }
+
+    /** Appends the component addresses that have directed presence. The other methods that change attributes must come first. */
+    static byte[] withComponents(byte[] attributes, Collection<Jid> addresses) {
+        if (addresses.isEmpty()) {
+            return attributes;
+        }
+        byte[] head = attributes.length == 0 ? new byte[] {0, UNAVAILABLE} : attributes;
+        ByteBuf out = Unpooled.buffer().writeBytes(Arrays.copyOf(head, Math.max(head.length, INTERESTS + 1)));
+        for (Jid address : addresses) {
+            byte[] text = address.toString().getBytes(StandardCharsets.UTF_8);
+            out.writeShort(text.length).writeBytes(text);
+        }
+        return ByteBufUtil.getBytes(out.writeShort(0));
+    }
+
+    /** Returns the attributes of a session as they were before {@link #withComponents}. */
+    static byte[] withoutComponents(Binding binding) {
+        return withCarbons(binding.attributes(), wantsCarbons(binding));
+    }
+
+    /** Returns the component addresses that have the session's directed presence. */
+    public static List<Jid> components(Binding binding) {
+        byte[] attributes = binding.attributes();
+        int start = INTERESTS + 1 + interests(attributes).length;
+        if (attributes.length <= start) {
+            return List.of();
+        }
+        ByteBuf in = Unpooled.wrappedBuffer(attributes).skipBytes(start);
+        List<Jid> addresses = new ArrayList<>(1);
+        for (int length = in.readUnsignedShort(); length > 0; length = in.readUnsignedShort()) {
+            addresses.add(
+                    Jid.of(in.readCharSequence(length, StandardCharsets.UTF_8).toString()));
+        }
+        return addresses;
     }
 
     /** Returns whether the session is eligible for stanzas addressed to its bare JID. */

@@ -348,7 +348,8 @@ public final class SessionLifecycle {
             session.management().recordFinalCount();
             // Removing the session sends its unavailable presence, so wait until the client's last stanzas have been
             // routed.
-            session.order().whenIdle(() -> sessions.removeEnded(session));
+            session.order()
+                    .whenIdle(() -> session.presenceState().afterLastPresence(() -> sessions.removeEnded(session)));
         }
         cancelExpiry();
         session.management().releaseQueue();

@@ -7,6 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
@@ -25,9 +27,18 @@ import org.trestle.protocol.xml.Namespaces;
  * recipients of its directed presence. Confined to the session's event loop.
  */
 public final class SessionPresence {
-    /** One timeout fails all commands that a node has queued, so an overloaded log can fail several attempts in a row. */
-    private static final int MAX_PUBLISH_ATTEMPTS = 4;
+    /**
+     * The recipients of directed presence that an unavailable broadcast has recently ended, one on each line. If the client resends
+     * the broadcast on another node, they may not have received it.
+     */
+    private static final SessionAttribute<String> WITHDRAWN =
+            SessionAttribute.of("presence-withdrawn", "", text -> text, text -> text);
 
+    /** The sequence number of the client's latest initial or unavailable broadcast. */
+    private static final SessionAttribute<Integer> LAST_TRANSITION =
+            SessionAttribute.of("presence-at", 0, Integer::valueOf, String::valueOf);
+
+    private static final int MAX_EARLIER_WITHDRAWN = 64;
     private static final long MAX_DIRECTED_BYTES = 512 * 1024;
 
     /**
@@ -46,12 +57,50 @@ public final class SessionPresence {
     private final Sessions sessions;
     private final Set<Jid> directed = new LinkedHashSet<>(0);
     private @Nullable Presence last;
-    private byte[] published = SessionAvailabilityCodec.connected();
+    private final AvailabilityPublisher published;
+
+    /** Whether the client has sent unavailable presence with content, such as a status text. */
+    private boolean hasSentFarewell;
+
     private boolean carbons;
 
     SessionPresence(ClientSession session, Sessions sessions) {
         this.session = session;
         this.sessions = sessions;
+        this.published = new AvailabilityPublisher(session, sessions);
+    }
+
+    /**
+     * Updates the directory before a presence is handled, or returns null. Every node thus knows which components must be told
+     * when the session ends, even if this node fails as soon as it has sent the presence.
+     */
+    @Nullable
+    CompletionStage<?> prepare(Presence sent) {
+        Jid to = sent.to();
+        if (sent.type() == Presence.Type.UNAVAILABLE) {
+            return to == null
+                    ? published.withdraw(
+                            SessionAvailabilityCodec.withCarbons(SessionAvailabilityCodec.connected(), carbons))
+                    : published.removeComponents(to::equals);
+        }
+        return sent.type() == Presence.Type.AVAILABLE
+                        && to != null
+                        && session.sessionContext().broadcasts().isComponent(to)
+                ? published.addComponent(to)
+                : null;
+    }
+
+    /** Runs a task when the content of the client's unavailable presence has reached the other nodes, so that the session's end cannot overtake it. */
+    void afterLastPresence(Runnable task) {
+        if (hasSentFarewell && session.isNodeAcceptingSessions()) {
+            session.context()
+                    .router()
+                    .paths()
+                    .awaitDirectDeliveries(session.loop(), true)
+                    .whenComplete((received, failure) -> session.onLoop(task));
+        } else {
+            task.run();
+        }
     }
 
     /** Handles a presence stanza from the client. */
@@ -60,6 +109,7 @@ public final class SessionPresence {
         Jid to = sent.to();
         switch (sent.type()) {
             case AVAILABLE, UNAVAILABLE -> {
+                hasSentFarewell |= sent.type() == Presence.Type.UNAVAILABLE && sent.payload().length > 0;
                 Presence outgoing = sent.type() == Presence.Type.AVAILABLE
                         ? session.sessionContext().rules().extension().outgoing(session, sent)
                         : sent;
@@ -108,7 +158,13 @@ public final class SessionPresence {
             directed.add(to);
             session.replicateState();
         }
-        session.route(sent);
+        if (session.hasMigrated() && session.get(WITHDRAWN).lines().anyMatch(to.toString()::equals)) {
+            // A resent broadcast may have undone the first copy of this presence, so this one must not count as a
+            // duplicate.
+            session.context().router().route(sent.withFrom(session.address()), session);
+        } else {
+            session.route(sent);
+        }
     }
 
     /**
@@ -134,41 +190,29 @@ public final class SessionPresence {
                         : SessionAvailabilityCodec.withInterests(
                                 SessionAvailabilityCodec.available(priority), interests()),
                 carbons);
-        if (Arrays.equals(attributes, published)) {
-            applyBroadcast(sent);
+        int number = session.sequenceNumber();
+        byte[] before = published.attributes();
+        if (Arrays.equals(attributes, before)) {
+            applyBroadcast(sent, number);
             return;
         }
-        published = attributes;
-        session.deferAckUntil(publish(sent, attributes)
-                .whenComplete((done, failed) -> session.onLoop(() -> {
-                    if (failed == null) {
-                        applyBroadcast(sent);
-                    } else if (!session.willResend()) {
-                        published = SessionAvailabilityCodec.connected();
-                        bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
-                    }
-                })));
-    }
-
-    private CompletionStage<Void> publish(Presence sent, byte[] attributes) {
-        CompletionStage<Void> written = publish(attributes, MAX_PUBLISH_ATTEMPTS);
+        CompletionStage<Void> written = published.publish(attributes);
         session.pending(sent, written);
-        return written;
-    }
-
-    /** Clients do not repeat a presence after an error, and would stay unavailable. The update is idempotent. */
-    private CompletionStage<Void> publish(byte[] attributes, int attempts) {
-        return sessions.publish(session, attributes)
-                .exceptionallyComposeAsync(
-                        failure -> attempts == 1 || session.isClosed() || session.willResend()
-                                ? CompletableFuture.failedFuture(failure)
-                                : publish(published, attempts - 1),
-                        session::onLoop);
+        session.deferAckUntil(written.whenComplete((done, failed) -> session.onLoop(() -> {
+            if (failed == null) {
+                applyBroadcast(sent, number);
+            } else if (!session.willResend()) {
+                published.revert(before);
+                bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
+            }
+        })));
     }
 
     /** Estimates the heap that the last broadcast presence and the recipients of directed presence occupy, in bytes. */
     long footprint() {
-        return (last == null ? 0 : last.footprint()) + directedBytes();
+        return (last == null ? 0 : last.footprint())
+                + directedBytes()
+                + session.get(WITHDRAWN).length();
     }
 
     private long directedBytes() {
@@ -188,14 +232,25 @@ public final class SessionPresence {
         return session.admission().admitsState(now, now + bytes);
     }
 
-    private void applyBroadcast(Presence sent) {
-        if (session.isClosed() || session.willResend()) {
+    /** @param number the sequence number of the client's stanza, or 0 */
+    private void applyBroadcast(Presence sent, int number) {
+        boolean available = sent.type() == Presence.Type.AVAILABLE;
+        // A client that logs out closes its stream without waiting. Its session stays in the directory until this has
+        // run.
+        if (session.willResend() || (session.isClosed() && (available || !sessions.isBound(session)))) {
             return;
         }
         FullJid jid = session.address();
-        boolean wasAvailable = last != null;
-        boolean available = sent.type() == Presence.Type.AVAILABLE;
+        // The replica may show the effect of a resent broadcast whose stanzas were lost with the previous node.
+        boolean mayBeRepeated = number != 0 && session.hasMigrated() && number - session.get(LAST_TRANSITION) <= 0;
+        boolean wasAvailable = last != null || (mayBeRepeated && !available);
+        if (session.isResumable() && !mayBeRepeated && !(available && wasAvailable)) {
+            session.set(LAST_TRANSITION, number);
+        }
         last = available ? sent : null;
+        if (!available && mayBeRepeated) {
+            session.get(WITHDRAWN).lines().map(Jid::of).forEach(directed::add);
+        }
         session.replicateState();
         if (!available && !wasAvailable && directed.isEmpty()) {
             return;
@@ -210,7 +265,7 @@ public final class SessionPresence {
             }
         }
         if (available || wasAvailable) {
-            broadcastToContacts(sent, !wasAvailable);
+            broadcastToContacts(sent, !wasAvailable, mayBeRepeated);
         }
         if (available) {
             sendMessageOfTheDay();
@@ -218,17 +273,47 @@ public final class SessionPresence {
             session.deliver(sent.withTo(jid), null);
             directed.removeIf(to -> wasAvailable && to.resource() == null && isSubscriber(to));
             directed.forEach(to -> session.context().router().route(sent.withTo(to), session));
+            rememberWithdrawn();
             directed.clear();
         }
     }
 
-    private void broadcastToContacts(Presence sent, boolean initial) {
+    /** Keeps the earlier addresses too, as far as they fit, because the client may resend several broadcasts. */
+    private void rememberWithdrawn() {
+        if (session.isResumable() && !directed.isEmpty()) {
+            session.set(
+                    WITHDRAWN,
+                    Stream.concat(
+                                    directed.stream().map(Jid::toString),
+                                    session.get(WITHDRAWN).lines().limit(MAX_EARLIER_WITHDRAWN))
+                            .distinct()
+                            .collect(Collectors.joining("\n")));
+        }
+    }
+
+    /**
+     * Exchanges presence with the account's other resources again, because the session's previous node may have failed before
+     * it had answered or sent a probe.
+     */
+    public void repeatAfterMove() {
+        FullJid jid = session.address();
+        Presence current = last;
+        for (Binding binding : sessions.available(jid)) {
+            if (current != null && !binding.resource().equals(jid.resource())) {
+                FullJid resource = jid.bareJid().withResource(binding.resource());
+                session.context().router().route(current.withTo(resource), session);
+                session.context().router().route(Presence.of(Presence.Type.PROBE, jid, resource), null);
+            }
+        }
+    }
+
+    private void broadcastToContacts(Presence sent, boolean initial, boolean mayBeRepeated) {
         PresenceBroadcasts broadcasts = session.sessionContext().broadcasts();
         boolean isEnabled = broadcasts.isEnabled();
         if (isEnabled) {
             broadcasts.broadcast(session, sent);
         }
-        session.sessionContext().rules().broadcast(session, sent, initial, !isEnabled);
+        session.sessionContext().rules().broadcast(session, sent, initial || mayBeRepeated, !isEnabled);
         if (last == null) {
             broadcasts.unwatch(session);
         } else if (initial) {
@@ -260,12 +345,10 @@ public final class SessionPresence {
     /** Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. */
     public CompletionStage<Void> setCarbons(boolean wanted) {
         carbons = wanted;
-        byte[] attributes = SessionAvailabilityCodec.withCarbons(published, wanted);
-        if (Arrays.equals(attributes, published)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        published = attributes;
-        return sessions.publish(session, attributes);
+        byte[] attributes = SessionAvailabilityCodec.withCarbons(published.attributes(), wanted);
+        return Arrays.equals(attributes, published.attributes())
+                ? CompletableFuture.completedFuture(null)
+                : published.publish(attributes);
     }
 
     /**
@@ -273,7 +356,7 @@ public final class SessionPresence {
      * presence clears it.
      */
     public byte[] interests() {
-        return SessionAvailabilityCodec.interests(published);
+        return SessionAvailabilityCodec.interests(published.attributes());
     }
 
     /**
@@ -281,13 +364,12 @@ public final class SessionPresence {
      * directory has the change.
      */
     public CompletionStage<Void> setInterests(byte[] interests) {
-        byte[] attributes = SessionAvailabilityCodec.withInterests(published, interests);
-        if (Arrays.equals(attributes, published) && interests.length == 0) {
+        byte[] attributes = SessionAvailabilityCodec.withInterests(published.attributes(), interests);
+        if (Arrays.equals(attributes, published.attributes()) && interests.length == 0) {
             return CompletableFuture.completedFuture(null);
         }
         // Publish the filter even if it is unchanged, because the caller may be retrying a failed update.
-        published = attributes;
-        return sessions.publish(session, attributes);
+        return published.publish(attributes);
     }
 
     /**
@@ -297,7 +379,7 @@ public final class SessionPresence {
     public void rebroadcast(UnaryOperator<Presence> change) {
         Presence changed = last == null ? null : change.apply(last);
         if (changed != null && !changed.equals(last)) {
-            applyBroadcast(changed);
+            applyBroadcast(changed, 0);
         }
     }
 
@@ -305,7 +387,8 @@ public final class SessionPresence {
     public void restore(@Nullable Presence broadcast, Set<Jid> directedTo, Binding binding) {
         last = broadcast;
         directed.addAll(directedTo);
-        published = binding.attributes();
+        published.restore(binding);
+
         carbons = SessionAvailabilityCodec.wantsCarbons(binding);
     }
 
@@ -324,6 +407,8 @@ public final class SessionPresence {
         Set<Jid> removed = new LinkedHashSet<>(directed);
         removed.removeIf(filter.negate());
         directed.removeAll(removed);
+        published.removeComponents(filter);
+        session.replicateState();
         return removed;
     }
 

@@ -1,8 +1,10 @@
 package org.trestle.xmpp.session;
 
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /**
  * The operations through which a session replicates its state to the standby node. They replicate nothing unless the
@@ -21,6 +23,15 @@ public interface SessionReplication {
 
     /** Replicates that the client has received available or unavailable presence from a sender. */
     void presenceReceived(boolean available, Jid sender, String senderSession);
+
+    /** Returns whether presence that is deferred for an inactive client lasts as long as the session. */
+    boolean keepsDeferredPresence();
+
+    /** Replicates presence that is deferred for an inactive client. It replaces the deferred presence of the same sender. */
+    void presenceDeferred(Stanza presence, StanzaOrigin origin);
+
+    /** Replicates that no presence is deferred any longer. */
+    void deferredPresenceSent();
 
     /**
      * Stops replication because this node has stopped serving. The standby's replica is left as it is: a replication

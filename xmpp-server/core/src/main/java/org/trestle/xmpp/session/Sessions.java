@@ -168,12 +168,16 @@ public final class Sessions implements AutoCloseable {
     /** Unregisters an ended session and removes its directory entry. Called once per session, on its event loop. */
     void removeEnded(ClientSession session) {
         unregister(session);
+        if (session.lifecycle().phase() != SessionLifecycle.Phase.ESTABLISHED || isBound(session)) {
+            unbind(session.address(), session.id());
+        }
+    }
+
+    /** Returns whether the directory lists the session. */
+    boolean isBound(ClientSession session) {
         FullJid jid = session.address();
         Binding now = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
-        if (session.lifecycle().phase() != SessionLifecycle.Phase.ESTABLISHED
-                || (now != null && now.session().equals(session.id()))) {
-            unbind(jid, session.id());
-        }
+        return now != null && now.session().equals(session.id());
     }
 
     /** Removes a session's directory entry, retrying until that succeeds. */

@@ -1,7 +1,6 @@
 package org.trestle.feature.csi;
 
 import io.micrometer.core.instrument.Counter;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,8 +117,13 @@ final class InactiveClientQueue implements CsiQueue {
     }
 
     @Override
+    public List<Stanza> stanzas() {
+        return List.copyOf(waiting.values());
+    }
+
+    @Override
     public List<Stanza> drain() {
-        List<Stanza> all = new ArrayList<>(waiting.values());
+        List<Stanza> all = stanzas();
         waiting.clear();
         bytes = 0;
         return all;

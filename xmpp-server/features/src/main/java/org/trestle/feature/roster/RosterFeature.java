@@ -61,6 +61,7 @@ public final class RosterFeature implements Feature {
                 account -> groups.of(account));
         RosterNotifier changes = new RosterNotifier(services, context.router(), rosters, meters);
         groupListener = changes::groupsChanged;
+        context.untilClosed(changes.recent()::close);
         RosterRequestHandler requests =
                 new RosterRequestHandler(services, context.router(), rosters, changes, limits, meters);
         context.iq(

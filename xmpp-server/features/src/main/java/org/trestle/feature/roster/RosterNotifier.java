@@ -1,11 +1,14 @@
 package org.trestle.feature.roster;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -21,14 +24,16 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.session.ContactChange;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.session.UserSession;
 
 /**
  * Notifies the clients on this node of each change to their rosters, in log order. A client receives any subscription
- * stanza and the roster push (RFC 6121 2.1.6). Its presence is also sent to contacts that have gained a subscription,
- * and unavailable presence to those that have lost one (RFC 6121 3.1.5, 3.2.2). Each node does this for its own
+ * stanza and the roster push (RFC 6121 2.1.6). It gets the presence of a local account to which it has gained a subscription, or
+ * unavailable presence if it has lost one. Its own presence is sent to other contacts in the same way (RFC 6121 3.1.5, 3.2.2).
+ * Each node does this for its own
  * sessions, so all clients are notified even if the node that made the change fails.
  */
 final class RosterNotifier {
@@ -39,9 +44,17 @@ final class RosterNotifier {
      * @param items the changed items, which are sent as roster pushes
      * @param gained the contacts that are newly subscribed to the account's presence
      * @param lost the contacts that are no longer subscribed to the account's presence
+     * @param changes the contacts of the changed items
+     * @param watched the contacts to whose presence the account is newly subscribed
      */
     private record Difference(
-            long version, List<Roster.Notice> notices, List<Element> items, List<Jid> gained, List<Jid> lost) {}
+            long version,
+            List<Roster.Notice> notices,
+            List<Element> items,
+            List<Jid> gained,
+            List<Jid> lost,
+            List<ContactChange> changes,
+            List<Jid> watched) {}
 
     private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
@@ -49,6 +62,7 @@ final class RosterNotifier {
     private final StanzaRouter router;
     private final RosterStore rosters;
     private final RosterMeters meters;
+    private final RecentContactChanges recent;
     private volatile PresenceExtension extension = PresenceExtension.NONE;
 
     RosterNotifier(FeatureServices services, StanzaRouter router, RosterStore rosters, RosterMeters meters) {
@@ -58,6 +72,11 @@ final class RosterNotifier {
         this.router = router;
         this.rosters = rosters;
         this.meters = meters;
+        this.recent = new RecentContactChanges(services.timers(), services.cluster()::serving);
+    }
+
+    RecentContactChanges recent() {
+        return recent;
     }
 
     PresenceExtension extension() {
@@ -80,7 +99,7 @@ final class RosterNotifier {
             return;
         }
         List<UserSession> sessions = sessions(after.key());
-        if (sessions.isEmpty() || !(Jid.parse(after.key()) instanceof BareJid account)) {
+        if (directory.bindings(after.key()).isEmpty() || !(Jid.parse(after.key()) instanceof BareJid account)) {
             return;
         }
         RosterStore.VersionedRoster old = before == null ? null : rosters.decoded(account, before);
@@ -88,7 +107,14 @@ final class RosterNotifier {
         if (now != null) {
             Difference difference =
                     difference(old == null ? Roster.EMPTY : old.roster(), now, rosters.sharedOf(account));
-            sessions.forEach(session -> session.runInLogOrder(() -> notifySession(session, difference)));
+            difference.changes.forEach(change -> recent.add(account, change));
+            if (sessions.isEmpty()) {
+                return;
+            }
+            List<Jid> routed = Stream.concat(difference.gained.stream(), difference.lost.stream())
+                    .filter(contact -> !isNotifiedByOwnRoster(contact, now.version()))
+                    .toList();
+            sessions.forEach(session -> session.runInLogOrder(() -> notifySession(session, difference, routed)));
             // Report each new presence subscriber to other features, such as PEP. Only the node that hosts the
             // account's oldest session does this, so that each subscriber is reported once.
             UserSession first = sessions.get(0);
@@ -100,25 +126,97 @@ final class RosterNotifier {
         }
     }
 
-    /**
-     * Pushes every roster item to the session's client if the roster changed while the session was moving between
-     * nodes.
-     */
+    /** Returns whether the log entry that is being applied has changed the roster of a local contact too. */
+    private boolean isNotifiedByOwnRoster(Jid contact, long version) {
+        Row row = services.cluster().tables().get(RosterStore.TABLE, contact.toString());
+        return row != null && row.version() >= version && services.cluster().level() >= Cluster.LEVEL_READ_CONDITIONS;
+    }
+
+    /** Sends a session that has moved here what it may have missed. If its roster has changed, that includes every item. */
     void returned(UserSession session) {
-        RosterStore.VersionedRoster now = rosters.of(session.address().bareJid());
-        SharedContacts shared = rosters.sharedOf(session.address().bareJid());
-        if (RosterVersions.isInterested(session) && RosterVersions.advance(session, now.version())) {
+        BareJid account = session.address().bareJid();
+        RosterStore.VersionedRoster now = rosters.of(account);
+        SharedContacts shared = rosters.sharedOf(account);
+        boolean isInterested = RosterVersions.isInterested(session);
+        boolean mayBeOutdated = !isInterested || RosterVersions.advance(session, now.version());
+        if (isInterested && mayBeOutdated) {
             push(session, difference(Roster.EMPTY, now, shared));
         }
+        if (mayBeOutdated) {
+            now.roster().contacts().forEach(contact -> sendRequest(session, shared.applyTo(contact)));
+        }
         String known = RosterVersions.shared(session);
-        if (RosterVersions.isInterested(session) && !known.equals(shared.version())) {
+        if (isInterested ? !known.equals(shared.version()) : recent.haveGroupsChanged()) {
             SharedContacts none = new SharedContacts(shared.account(), List.of());
             session.pacedOutput().add(new SharedContactPusher(session, rosters, this, none, shared, known.isEmpty()));
+        }
+        // The version does not show whether a removal or the presence for another server has been sent.
+        catchUp(
+                session,
+                recent.of(account).stream()
+                        .filter(change -> mayBeOutdated
+                                || change.lostTo()
+                                || !isLocal(change.contact())
+                                || !shown(session, change.contact()).listed())
+                        .toList());
+    }
+
+    /** Sends the current item and presence of each of these contacts. Runs on the session's event loop. */
+    void catchUp(UserSession session, List<ContactChange> changes) {
+        Iterator<ContactChange> remaining = changes.iterator();
+        if (remaining.hasNext()) {
+            session.pacedOutput().add(() -> {
+                catchUp(session, remaining.next());
+                return remaining.hasNext();
+            });
+        }
+    }
+
+    private void catchUp(UserSession session, ContactChange change) {
+        Contact contact = shown(session, change.contact());
+        pushAgain(session, contact.jid());
+        sendRequest(session, contact);
+        if (isLocal(contact.jid())) {
+            if (change.lostTo() && !contact.state().to()) {
+                session.presenceState().contactRemoved((BareJid) contact.jid());
+            }
+            session.presenceState().contactAdded((BareJid) contact.jid());
+        } else if (contact.state().from()) {
+            sendPresence(session, contact.jid());
+        } else if (change.lostFrom() && session.presence() != null) {
+            sendUnavailable(session, contact.jid());
+        }
+    }
+
+    private boolean isLocal(Jid contact) {
+        return contact instanceof BareJid && services.domains().test(contact.domain());
+    }
+
+    private Contact shown(UserSession session, Jid contact) {
+        BareJid account = session.address().bareJid();
+        return rosters.sharedOf(account).applyTo(rosters.of(account).roster().contact(contact));
+    }
+
+    /** Sends an available session the pending subscription request of a contact, if there is one (RFC 6121 3.1.3). */
+    static void sendRequest(UserSession session, Contact contact) {
+        if (contact.state().in() && session.presence() != null) {
+            SubscriptionStanzaPayload content =
+                    Objects.requireNonNullElse(contact.request(), SubscriptionStanzaPayload.NOTHING);
+            session.deliver(
+                    new Presence(
+                            Presence.Type.SUBSCRIBE,
+                            session.address().bareJid(),
+                            contact.jid(),
+                            content.id(),
+                            content.lang(),
+                            content.content()),
+                    null);
         }
     }
 
     /** Notifies the local clients of an account that its groups have changed. Runs on the thread that applies the log. */
     void groupsChanged(BareJid account, List<SharedGroup> before, List<SharedGroup> after) {
+        recent.groupsChanged(account, before, after);
         SharedContacts latest = new SharedContacts(account, after);
         for (UserSession session : sessions(account.toString())) {
             session.runInLogOrder(() -> {
@@ -146,11 +244,13 @@ final class RosterNotifier {
 
     /** Pushes the current item of a contact. Runs on the session's event loop. */
     void pushAgain(UserSession session, Jid contact) {
-        BareJid account = session.address().bareJid();
         if (RosterVersions.isInterested(session)) {
-            Contact shown = rosters.sharedOf(account)
-                    .applyTo(rosters.of(account).roster().contact(contact));
-            session.deliver(push(session, "push-again", RosterVersions.ofClient(session), shown.item()), null);
+            session.pacedOutput()
+                    .send(push(
+                            session,
+                            "push-again",
+                            RosterVersions.ofClient(session),
+                            shown(session, contact).item()));
         }
     }
 
@@ -175,6 +275,8 @@ final class RosterNotifier {
                         .toList(),
                 new ArrayList<>(1),
                 new ArrayList<>(1),
+                new ArrayList<>(1),
+                new ArrayList<>(1),
                 new ArrayList<>(1));
         for (Contact stored : all.values()) {
             if (stored.equals(before.contact(stored.jid()))) {
@@ -184,6 +286,13 @@ final class RosterNotifier {
             Contact contact = shared.applyTo(stored);
             if ((old.listed() || contact.listed()) && !contact.item().equals(old.item())) {
                 difference.items.add(contact.item());
+                difference.changes.add(new ContactChange(
+                        contact.jid(),
+                        old.state().to() && !contact.state().to(),
+                        old.state().from() && !contact.state().from()));
+            }
+            if (contact.state().to() && !old.state().to()) {
+                difference.watched.add(contact.jid());
             }
             if (contact.state().from() && !old.state().from()) {
                 difference.gained.add(contact.jid());
@@ -194,7 +303,8 @@ final class RosterNotifier {
         return difference;
     }
 
-    private void notifySession(UserSession session, Difference difference) {
+    /** @param routed the gained and lost subscribers to which the session must send its presence */
+    private void notifySession(UserSession session, Difference difference, List<Jid> routed) {
         BareJid account = session.address().bareJid();
         Presence last = session.presence();
         boolean isInterested = RosterVersions.isInterested(session);
@@ -215,17 +325,32 @@ final class RosterNotifier {
             push(session, difference);
         }
         if (last != null) {
+            updateContactPresence(session, difference);
             for (Jid contact : difference.gained) {
-                if (!isAnnouncedAfterApproval(contact)) {
+                if (routed.contains(contact) && !isAnnouncedAfterApproval(contact)) {
                     // The contact's node delivers the approval when it applies the change (RFC 6121 3.1.5).
                     router.paths()
                             .awaitLogDeliveries(difference.version, List.of(contact))
                             .whenComplete((applied, failure) -> session.onLoop(() -> sendPresence(session, contact)));
                 }
             }
-            difference.lost.forEach(contact ->
-                    router.route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), contact), session));
+            difference.lost.stream().filter(routed::contains).forEach(contact -> sendUnavailable(session, contact));
         }
+    }
+
+    private void updateContactPresence(UserSession session, Difference difference) {
+        if (services.cluster().level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
+            difference.changes.stream()
+                    .filter(change -> change.lostTo() && isLocal(change.contact()))
+                    .forEach(change -> session.presenceState().contactRemoved((BareJid) change.contact()));
+            difference.watched.stream()
+                    .filter(this::isLocal)
+                    .forEach(contact -> session.presenceState().contactAdded((BareJid) contact));
+        }
+    }
+
+    private void sendUnavailable(UserSession session, Jid contact) {
+        router.route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), contact), session);
     }
 
     private void sendPresence(UserSession session, Jid contact) {
@@ -247,8 +372,7 @@ final class RosterNotifier {
      * of older releases never call that method.
      */
     private boolean isAnnouncedAfterApproval(Jid contact) {
-        return !(contact instanceof BareJid && services.domains().test(contact.domain()))
-                && services.cluster().level() >= Cluster.LEVEL_VERIFIED_DATA;
+        return !isLocal(contact) && services.cluster().level() >= Cluster.LEVEL_VERIFIED_DATA;
     }
 
     /**

@@ -149,6 +149,19 @@ final class RosterStore {
         return change(sender.address().bareJid(), other, plan, change -> sender.commit(tables, change));
     }
 
+    /**
+     * Applies a stanza of a component or another server. It may answer one that another node has committed, and would have no effect
+     * on an older roster, so this node first catches up with the log.
+     */
+    CompletionStage<RosterUpdate> changeLatest(BareJid account, Plan plan) {
+        return actors.submit(
+                account,
+                () -> tables.barrier()
+                        .handle((done, failure) -> account)
+                        .thenCompose(
+                                same -> contacts.submit(account, () -> commit(account, null, plan, tables::commit))));
+    }
+
     private interface Committer {
         CompletionStage<Tables.Outcome> commit(Change change);
     }

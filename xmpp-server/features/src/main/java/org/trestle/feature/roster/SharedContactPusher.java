@@ -71,11 +71,18 @@ final class SharedContactPusher implements PacedOutput.Source {
             String id = "push" + target.version() + "-" + ++pushes;
             session.pacedOutput().send(notifier.push(session, id, RosterVersions.ofClient(session), after.item()));
         }
-        if (after.state().to() && !before.state().to()) {
+        if (known.contains(contact) == target.contains(contact)) {
+            return;
+        }
+        // The stored item may be newer than the groups, so it does not tell whether the client has the presence.
+        if (after.state().to()) {
             session.presenceState().contactAdded(contact);
-            notifier.subscribed(session, contact);
-        } else if (before.state().to() && !after.state().to()) {
+        } else {
             session.presenceState().contactRemoved(contact);
         }
+        if (!before.state().to()) {
+            notifier.subscribed(session, contact);
+        }
+        RosterNotifier.sendRequest(session, after);
     }
 }

@@ -25,6 +25,7 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.session.ContactChange;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
@@ -75,6 +76,24 @@ final class SubscriptionRules implements PresenceRules {
     @Override
     public void extend(PresenceExtension extension) {
         changes.extend(extension);
+    }
+
+    @Override
+    public List<ContactChange> recentChanges(BareJid account) {
+        return changes.recent().of(account);
+    }
+
+    @Override
+    public void catchUp(UserSession session, List<ContactChange> missed) {
+        changes.catchUp(session, missed);
+    }
+
+    @Override
+    public List<Jid> otherSubscribers(BareJid account) {
+        return rosters.of(account).roster().contacts().stream()
+                .filter(contact -> contact.state().from() && !isAccount(contact.jid()))
+                .map(Contact::jid)
+                .toList();
     }
 
     @Override
@@ -136,17 +155,7 @@ final class SubscriptionRules implements PresenceRules {
                 router.route(Presence.of(Presence.Type.SUBSCRIBE, account, contact.jid()), session);
             }
             if (begins && state.in() && !rosters.sharedOf(account).contains(contact.jid())) {
-                SubscriptionStanzaPayload content =
-                        contact.request() == null ? SubscriptionStanzaPayload.NOTHING : contact.request();
-                session.deliver(
-                        new Presence(
-                                Presence.Type.SUBSCRIBE,
-                                account,
-                                contact.jid(),
-                                content.id(),
-                                content.lang(),
-                                content.content()),
-                        null);
+                RosterNotifier.sendRequest(session, contact);
             }
         }
     }
@@ -326,7 +335,7 @@ final class SubscriptionRules implements PresenceRules {
         if (exists(account)) {
             Jid contact = from.bare();
             AtomicBoolean wasSubscriber = new AtomicBoolean();
-            CompletionStage<RosterUpdate> changed = rosters.change(account, null, (roster, none) -> {
+            CompletionStage<RosterUpdate> changed = rosters.changeLatest(account, (roster, none) -> {
                 wasSubscriber.set(roster.contact(contact).state().from());
                 Change token = useToken(presence, account);
                 SubscriptionTransitions.Received received = SubscriptionTransitions.received(

@@ -5,8 +5,6 @@ import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -23,7 +21,11 @@ final class Client extends StreamPeer {
 
     private record Outgoing(String xml, History.@Nullable Sent sent) {}
 
-    static final String JOIN_ID = "join";
+    /**
+     * @param resumption the attributes with which the client enables stream management
+     * @param isAvailable whether each session begins with initial presence, and joins the room
+     */
+    record Login(String resource, String resumption, boolean isAvailable) {}
 
     private final String user;
     private final @Nullable String room;
@@ -39,10 +41,8 @@ final class Client extends StreamPeer {
     private long probeMicros;
     private int received;
     private int acknowledged;
-    private int sessions;
 
-    /** The status in this client's last broadcast presence and last room presence, by the address from which others get it. */
-    final Map<String, String> ownStatuses = new HashMap<>();
+    private Login login = new Login("phone", " resume='true'", true);
 
     /**
      * @param name the name in the history. The history rules allow a client whose name has a dot to log in again
@@ -63,17 +63,22 @@ final class Client extends StreamPeer {
         this.onResuming = onResuming;
     }
 
-    String account() {
-        return user + "@" + cluster.domain();
+    /** Returns a client that the history of the run does not follow. */
+    static Client unrecorded(World world, SimCluster cluster, String user, Login login, @Nullable String room) {
+        History unread = new History(world);
+        Client client =
+                new Client(world, unread, cluster, user + "." + login.resource, room, new Inbox(unread), () -> {});
+        client.login = login;
+        return client;
+    }
+
+    Login login() {
+        return login;
     }
 
     @Override
     String address() {
-        return account() + "/phone";
-    }
-
-    boolean hasFirstSession() {
-        return sessions == 1;
+        return user + "@" + cluster.domain() + "/" + login.resource;
     }
 
     @Override
@@ -149,8 +154,9 @@ final class Client extends StreamPeer {
 
     private void bind() {
         binding = true;
-        write("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>phone</resource>"
-                + "</bind></iq><enable" + SM + " resume='true'/>");
+        beginSession();
+        write("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + login.resource
+                + "</resource></bind></iq><enable" + SM + login.resumption + "/>");
     }
 
     private void refused() {
@@ -164,25 +170,42 @@ final class Client extends StreamPeer {
 
     private void enabled(Element enabled) {
         resumptionId = enabled.attribute("id");
-        sessions++;
+
         received = 0;
         acknowledged = 0;
         unacknowledged.clear();
-        if (room != null) {
+        if (room != null && login.isAvailable) {
             history.record(name, node(), EventType.JOINS, Workload.ROOM);
-            unsent.addFirst(new Outgoing(joinRequest(), null));
+            unsent.addFirst(new Outgoing(joinRequest(""), null));
         }
-        unsent.addFirst(new Outgoing("<presence/>", null));
+        if (login.isAvailable) {
+            unsent.addFirst(new Outgoing("<presence/>", null));
+        }
+        unsent.addFirst(new Outgoing(ROSTER_REQUEST, null));
         goOnline();
     }
 
-    private String joinRequest() {
-        return "<presence id='" + JOIN_ID + "' to='" + room + "/" + name
-                + "'><x xmlns='http://jabber.org/protocol/muc'>" + "<history maxstanzas='0'/></x></presence>";
+    private String joinRequest(String status) {
+        return "<presence to='" + room + "/" + name + "'><status>" + status + "</status>"
+                + "<x xmlns='http://jabber.org/protocol/muc'><history maxstanzas='0'/></x></presence>";
     }
 
-    void join() {
-        world.after(100, 200, () -> send(joinRequest(), null));
+    /** Joins the client's room, if it has one, with this status. With null, it leaves. */
+    void setRoomStatus(@Nullable String status) {
+        if (room != null) {
+            send(
+                    status == null
+                            ? "<presence type='unavailable' to='" + room + "/" + name + "'/>"
+                            : joinRequest(status),
+                    null);
+        }
+    }
+
+    /** Indicates the client's state (XEP-0352). Its next stream begins as active. */
+    void setActive(boolean isActive) {
+        if (online) {
+            write((isActive ? "<active" : "<inactive") + " xmlns='urn:xmpp:csi:0'/>");
+        }
     }
 
     /** Accepts the defaults for the room, which this client has created. */
@@ -275,6 +298,7 @@ final class Client extends StreamPeer {
     private void flush() {
         while (online && !unsent.isEmpty() && !isStopped()) {
             unacknowledged.add(unsent.element());
+            own.send(unsent.element().xml);
             write(unsent.remove().xml);
         }
     }

@@ -24,6 +24,7 @@ final class Component extends StreamPeer {
 
     private final Inbox inbox;
     private long lastReadMillis;
+    private int connections;
 
     /** Whether the server may be writing stanzas to this connection. */
     private boolean hasSentHandshake;
@@ -70,14 +71,27 @@ final class Component extends StreamPeer {
         if (element.name().equals("handshake")) {
             online = true;
             probe();
+            if (++connections > 1) {
+                probeContacts();
+            }
             return;
         }
         inbox.receive(this, element);
     }
 
+    /** Asks for the presence that may have been in the broken socket. The answers do not say which sessions have ended. */
+    private void probeContacts() {
+        Workload.USERS.forEach(user -> write("<presence type='probe' to='" + user + "@" + cluster.domain() + "'/>"));
+    }
+
+    boolean hasReconnected() {
+        return connections > 1;
+    }
+
     @Override
     void send(String xml, History.@Nullable Sent sent) {
         history.acknowledgeAtOnce(sent);
+        own.send(xml);
         write(xml);
     }
 

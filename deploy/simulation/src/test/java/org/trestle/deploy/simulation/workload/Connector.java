@@ -122,6 +122,8 @@ final class Connector extends Peer implements ClientLink.LoginListener {
             world.after(100, 300, this::start);
         } else {
             history.record(name, node(), EventType.BINDS, requestMicros);
+            beginSession();
+            send(ROSTER_REQUEST, null);
             send("<presence/>", null);
         }
     }
@@ -165,6 +167,7 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     @Override
     void send(String xml, History.@Nullable Sent sent) {
         history.acknowledgeAtOnce(sent);
+        own.send(xml);
         if (!link.send(stanza(xml))) {
             world.fail("the connector's buffer is full");
         }
@@ -181,7 +184,7 @@ final class Connector extends Peer implements ClientLink.LoginListener {
 
     @Override
     boolean isSettled() {
-        return online && link.backlogBytes() == 0 && (room == null || statuses.containsKey(room + "/" + name));
+        return online && link.backlogBytes() == 0 && (room == null || picture.occupants.containsKey(name));
     }
 
     @Override

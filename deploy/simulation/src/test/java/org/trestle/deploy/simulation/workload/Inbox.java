@@ -20,6 +20,7 @@ final class Inbox {
 
     /** Records a stanza, and sends the reply that it requires. */
     void receive(Peer peer, Element stanza) {
+        peer.picture.receive(peer.address(), stanza);
         String type = Objects.requireNonNullElse(stanza.attribute("type"), "");
         String from = Objects.requireNonNullElse(stanza.attribute("from"), "");
         Element number = stanza.name().equals("message")
@@ -48,21 +49,36 @@ final class Inbox {
 
     private void presence(Peer peer, Element presence, String type, String from) {
         if (type.isEmpty()) {
-            Element status = presence.child("status", presence.namespace());
-            peer.statuses.put(from, status == null ? "" : status.text());
+
             if (peer instanceof Client client && presence.toString().contains("code='201'")) {
                 client.unlockRoom();
             }
-        } else if (type.equals("error") && peer instanceof Client client) {
-            client.ownStatuses.remove(from, presence.attribute("id")); // The room has refused this status.
-            if (Client.JOIN_ID.equals(presence.attribute("id"))) {
-                client.join(); // Another client has just created the room.
-            }
-        } else if (type.equals("subscribe") && Workload.APPROVE.equals(presence.attribute("id"))) {
+        } else if (type.equals("error")) {
+            peer.world.after(100, 200, () -> repeatRefused(peer, from));
+        } else if (type.equals("subscribe")
+                && Workload.APPROVE.equals(presence.attribute("id"))
+                && !peer.name.endsWith(PictureRule.RESOURCE)) {
             peer.send("<presence type='subscribed' to='" + from + "'/>", null);
-        } else if (type.equals("unavailable") && from.startsWith(Workload.ROOM + "@") && !peer.isStopped()) {
+        } else if (type.equals("unavailable")
+                && from.startsWith(Workload.ROOM + "@")
+                && !peer.isStopped()
+                && isFollowed(from)) {
             history.record(
                     peer.name, peer.node(), EventType.SEES_LEAVE, Workload.ROOM, from.substring(from.indexOf('/') + 1));
+        }
+    }
+
+    /** The history does not follow the occupants with a dot in their nicknames, who come and go. */
+    private static boolean isFollowed(String occupant) {
+        return occupant.lastIndexOf('.') < occupant.indexOf('/');
+    }
+
+    /** Sends the peer's current presence again, because a commit has failed or another client has just created the room. */
+    private static void repeatRefused(Peer peer, String refuser) {
+        if (refuser.startsWith(Workload.ROOM + "@") && peer instanceof Client client) {
+            client.setRoomStatus(client.own.roomStatus);
+        } else if (refuser.isEmpty() && peer.online) {
+            peer.setStatus(peer.own.status);
         }
     }
 

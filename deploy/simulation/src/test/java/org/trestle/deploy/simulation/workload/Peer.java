@@ -1,8 +1,6 @@
 package org.trestle.deploy.simulation.workload;
 
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -11,13 +9,15 @@ import org.trestle.deploy.simulation.runtime.World;
 
 /** A client or call bridge that sends and receives stanzas. */
 abstract class Peer {
+    static final String ROSTER_REQUEST = "<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>";
+
     final World world;
     final History history;
     final String name;
     final SimCluster cluster;
 
-    /** The status in the last broadcast or room presence from each address. */
-    final Map<String, String> statuses = new HashMap<>();
+    Picture picture = new Picture();
+    OwnPresence own = new OwnPresence();
 
     /** The numbers of the IQ requests that this peer has answered. */
     final Set<String> answered = new HashSet<>();
@@ -33,6 +33,31 @@ abstract class Peer {
     }
 
     abstract String address();
+
+    /** Returns the address without its resource. */
+    final String account() {
+        int slash = address().indexOf('/');
+        return slash < 0 ? address() : address().substring(0, slash);
+    }
+
+    final boolean isComponent() {
+        return !address().contains("@");
+    }
+
+    /** Forgets what the previous session has sent and received. */
+    final void beginSession() {
+        picture = new Picture();
+        own = new OwnPresence();
+    }
+
+    /** Broadcasts a status, or unavailable presence if it is null. */
+    final void setStatus(@Nullable String status) {
+        send(
+                status == null
+                        ? "<presence type='unavailable'/>"
+                        : "<presence><status>" + status + "</status></presence>",
+                null);
+    }
 
     boolean isOccupant() {
         return false;

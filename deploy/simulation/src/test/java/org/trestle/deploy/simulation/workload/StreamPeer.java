@@ -171,6 +171,14 @@ abstract class StreamPeer extends Peer {
         online = false;
     }
 
+    /** Writes its last output and closes the connection, without waiting for an answer. */
+    final void quit(String lastOutput) {
+        super.stop();
+        hasLoggedOut = true;
+        write(lastOutput);
+        disconnect("quit", true);
+    }
+
     /** Ends the stream for good. A peer that is offline, or loses its connection meanwhile, reconnects to do that. */
     @Override
     void stop() {

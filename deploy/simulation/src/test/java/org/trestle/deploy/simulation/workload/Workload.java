@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent;
@@ -44,6 +43,8 @@ public final class Workload {
 
     public static final String REMOTE_USER = "rita";
 
+    static final List<String> USERS = List.of("alice", "bob", "carol", "dave", PresenceWorkload.VISITOR, CONNECTOR);
+
     // The prefixes of the stanzas' numbers.
     static final String ARCHIVED = "m";
     static final String UNARCHIVED = HistoryEvent.UNARCHIVED + "chat";
@@ -66,6 +67,7 @@ public final class Workload {
     /** Whether the component is a gateway, whose messages are archived unlike those of a call bridge. */
     private final boolean isGateway;
 
+    private final PresenceWorkload presence;
     private Peer focus;
     private int bursts;
     private boolean sending;
@@ -85,7 +87,7 @@ public final class Workload {
         this.room = ROOM + "@conference." + cluster.domain();
         Inbox inbox = new Inbox(history);
         isGateway = bridge == Bridge.COMPONENT_WITH_CONNECTOR && world.chance(40);
-        cluster.form(List.of("alice", "bob", "carol", "dave", CONNECTOR), Component.NAME, Component.SECRET, isGateway);
+        cluster.form(USERS, Component.NAME, Component.SECRET, isGateway);
         boolean hasRoom = world.chance(60);
         for (String name : List.of("alice", "bob", "carol")) {
             clients.add(new Client(world, history, cluster, name, hasRoom ? room : null, inbox, () -> resuming(name)));
@@ -113,16 +115,12 @@ public final class Workload {
             world.timers().advanceUntil(clients.get(0)::isSettled, Duration.ofSeconds(5));
         }
         peers.stream().skip(1).forEach(Peer::start);
+        presence = new PresenceWorkload(world, cluster, hasRoom ? room : null, clients, peers);
     }
 
-    /** Lets some clients subscribe to the presence of another. */
+    /** Lets some peers subscribe to the presence of others. */
     public void subscribe() {
-        for (Client client : clients.subList(0, 3)) {
-            Client contact = clients.get(world.random().nextInt(3));
-            if (contact != client && world.chance(60)) {
-                client.send("<presence type='subscribe' id='" + APPROVE + "' to='" + contact.account() + "'/>", null);
-            }
-        }
+        presence.prepare();
     }
 
     /** Each run uses a random subset of the kinds of stanzas, so that some runs are dense in a rare combination. */
@@ -190,6 +188,10 @@ public final class Workload {
     /** Sends directed presence. That to another server may be repeated, so the history does not follow it. */
     private void directedPresence(Peer from) {
         Peer to = recipient(from);
+        if (presence.mayBeInactive(to) && from.cluster == to.cluster) {
+            from.send(PresenceWorkload.directedPresenceTo(to), null);
+            return;
+        }
         if (from.cluster == to.cluster) {
             History.Sent sent = history.send(from.name, from.node(), to.name, PRESENCE);
             from.send("<presence" + addressed(from, to, sent) + "</presence>", sent);
@@ -201,7 +203,7 @@ public final class Workload {
         boolean isForRoom = from.isOccupant() && world.chance(50);
         String address = isForRoom ? room + "/" + from.name : from.address();
         String status = Long.toString(history.micros());
-        from.ownStatuses.put(address, status);
+
         from.send(
                 "<presence id='" + status + "'" + (isForRoom ? " to='" + address + "'" : "") + "><status>" + status
                         + "</status></presence>",
@@ -216,9 +218,7 @@ public final class Workload {
     }
 
     private void privateMessage(Client from) {
-        if (from.isOccupant()
-                && recipient(from) instanceof Client to
-                && from.statuses.containsKey(room + "/" + to.name)) {
+        if (from.isOccupant() && recipient(from) instanceof Client to && from.picture.occupants.containsKey(to.name)) {
             History.Sent sent = history.send(from.name, from.node(), to.name, PRIVATE);
             from.send(message(room + "/" + to.name, "chat", sent, ">" + NO_STORE), sent);
         }
@@ -235,7 +235,7 @@ public final class Workload {
                     case 2 ->
                         "<iq type='set' id='roster'><query xmlns='jabber:iq:roster'><item jid='" + bare + "' name='"
                                 + world.millis() + "'/></query></iq>";
-                    case 3 -> "<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>";
+                    case 3 -> Peer.ROSTER_REQUEST;
                     default ->
                         "<message type='chat' to='" + to.address()
                                 + "'><composing xmlns='http://jabber.org/protocol/chatstates'/></message>";
@@ -249,6 +249,9 @@ public final class Workload {
         }
         if (busy != null) {
             busy.beforeStanzaOf(from);
+        }
+        if (world.chance(25)) {
+            presence.change();
         }
         if (from instanceof Client client) {
             world.any(kinds).accept(client);
@@ -368,30 +371,15 @@ public final class Workload {
 
     /** Returns the peers that are offline or wait for an acknowledgement. */
     public List<String> unsettled() {
-        return peers.stream()
+        return presence.everybody().stream()
                 .filter(peer -> !peer.isSettled())
                 .map(peer -> peer.name)
                 .toList();
     }
 
-    /** Describes each contact or occupant whose last presence a client does not have, although both sessions have survived. */
-    public List<String> outdatedPresence() {
-        List<Client> survivors = clients.stream()
-                .filter(client -> client.cluster == cluster && client.hasFirstSession())
-                .toList();
-        List<String> outdated = new ArrayList<>();
-        for (Client viewer : survivors) {
-            for (Client sender : survivors) {
-                new TreeMap<>(sender.ownStatuses).forEach((address, status) -> {
-                    String seen = viewer.statuses.getOrDefault(address, status);
-                    if (!seen.equals(status)) {
-                        outdated.add(viewer.name + " has status [" + seen + "] of " + address + ", and not [" + status
-                                + "]");
-                    }
-                });
-            }
-        }
-        return outdated;
+    /** Starts to check what the peers believe. The traffic must have stopped. */
+    public PictureRule checkPictures() {
+        return new PictureRule(presence.everybody(), peers.get(0).isOccupant() ? room : null);
     }
 
     /** Reads the archives, and logs all peers out. */
@@ -401,6 +389,6 @@ public final class Workload {
                 .filter(client -> client.cluster == cluster)
                 .forEach(client -> owners.put(client.account(), client.name));
         history.recordArchives(cluster.archives(), owners);
-        peers.forEach(Peer::stop);
+        presence.everybody().forEach(Peer::stop);
     }
 }

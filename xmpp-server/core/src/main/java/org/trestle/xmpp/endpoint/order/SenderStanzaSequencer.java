@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 
 /**
@@ -71,6 +72,14 @@ public final class SenderStanzaSequencer {
         Jid addressOf(Stanza stanza);
 
         Priority priority();
+
+        /**
+         * Commits what other nodes must know before a presence is handled. Returns null if there is nothing left to do; otherwise
+         * the presence waits for the stage, and this method is called again.
+         */
+        default @Nullable CompletionStage<?> prepare(Presence presence) {
+            return null;
+        }
 
         /** Handles a stanza once it can no longer overtake an earlier one. */
         void handle(Stanza stanza);
@@ -152,6 +161,7 @@ public final class SenderStanzaSequencer {
     private final AddressFilter confirmingBusKeys;
     private @Nullable CompletionStage<?> busConfirmation;
     private boolean confirmingUrgently;
+    private boolean preparing;
     private boolean awaitingFailover;
     private boolean awaitingServiceFailover;
 
@@ -177,7 +187,8 @@ public final class SenderStanzaSequencer {
         List<Jid> keys = keysOf(stanza, path, sender);
         if ((deferred == null || (waiting != null && mayOvertake(stanza, path, keys, waiting)))
                 && mayStart(stanza, keys, path)
-                && !awaitsFailover(stanza, path, sender)) {
+                && !awaitsFailover(stanza, path, sender)
+                && isPrepared(stanza, sender)) {
             handle(stanza, path, keys, sender);
             return path;
         }
@@ -300,6 +311,18 @@ public final class SenderStanzaSequencer {
         }
         return !(path.usesLog() && confirmingBusKeys.containsAny(keys))
                 && !(path.usesBus() && (logKeys.containsAny(keys) || confirmingLogKeys.containsAny(keys)));
+    }
+
+    private boolean isPrepared(Stanza stanza, Sender sender) {
+        if (!(stanza instanceof Presence presence)) {
+            return true;
+        }
+        CompletionStage<?> preparation = preparing ? null : sender.prepare(presence);
+        if (preparation != null) {
+            preparing = true;
+            after(preparation, () -> preparing = false);
+        }
+        return !preparing;
     }
 
     private boolean awaitsChange(Stanza stanza, @Nullable List<Jid> keys) {
@@ -520,7 +543,8 @@ public final class SenderStanzaSequencer {
         List<Jid> keys = keysOf(next.stanza, path, next.sender);
         if ((earlier != null && !mayOvertake(next.stanza, path, keys, earlier))
                 || !mayStart(next.stanza, keys, path)
-                || awaitsFailover(next.stanza, path, next.sender)) {
+                || awaitsFailover(next.stanza, path, next.sender)
+                || !isPrepared(next.stanza, next.sender)) {
             return false;
         }
         current = next;

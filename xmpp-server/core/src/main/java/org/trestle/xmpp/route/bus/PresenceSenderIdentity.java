@@ -21,10 +21,6 @@ public record PresenceSenderIdentity(Jid jid, String session) {
         return end < 0 ? sequenceId : sequenceId.substring(0, end);
     }
 
-    public static PresenceSenderIdentity of(Jid jid, @Nullable StanzaSource source) {
-        return new PresenceSenderIdentity(jid, session(source));
-    }
-
     /** Returns the session ID of a source, or an empty string if it has none. */
     static String session(@Nullable StanzaSource source) {
         if (source instanceof ClientSession session) {

@@ -1,38 +1,57 @@
 package org.trestle.xmpp.route.delivery;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 
 /**
- * The unavailable presence that the nodes of active connections have recently had to send to components on behalf of ended
- * senders. Such a node may have failed unnoticed by then, so the node of a standby connection keeps that presence for a while,
- * and sends it if the other node is declared lost. Thread-safe.
+ * The addresses that have recently become unavailable to components. Every node derives them from the log, and repeats them when a
+ * component changes its connection, because the previous one may have failed unnoticed. Thread-safe.
  */
 final class ComponentDepartures {
     private static final String SEQUENCE_PREFIX = PresenceSenderIdentity.QUEUE_SEPARATOR + "ended/";
 
-    /** This exceeds the time until a silent node is declared lost, even by a new leader. */
-    private static final int RETENTION_SECONDS = 10;
+    /** This exceeds the time until a silent node is declared lost. The time in which a component is away does not count. */
+    private static final int RETENTION_SECONDS = 30;
 
-    /** Beyond this limit, the oldest departures are forgotten. */
-    private static final long MAX_BYTES = 4 << 20;
+    /** Beyond this limit, the senders with the oldest departures are forgotten. */
+    private static final long MAX_BYTES = 8 << 20;
 
-    private record Departure(Envelope envelope, long second) {
-        long footprint() {
-            return envelope.stanza().footprint() + 4L * envelope.session().length();
-        }
+    /** A sender that joins and leaves many addresses replaces its own departures, and not those of others. */
+    private static final int MAX_PER_SENDER = 2_000;
+
+    private static final int ENTRY_BYTES = 300;
+
+    private static final class Departure {
+        String session = "";
+
+        /** The log entry that has withdrawn the presence or ended the session, or 0 if this node has not applied it yet. */
+        long logIndex;
+
+        boolean hasSessionEnded;
+
+        /** The connection on this node whose last presence from the sender is unavailable. */
+        String deliveredOn = "";
+
+        int seconds;
     }
 
-    private final Deque<Departure> recent = new ArrayDeque<>();
-    private long bytes;
-    private long second;
+    /** The departures by sender and recipient. The map guards all state. */
+    private final Map<Jid, Map<Jid, Departure>> recent = new LinkedHashMap<>();
 
-    /** Returns the presence for a sender that a log entry has ended. Every node gives it the same sequence number. */
+    private long bytes;
+
+    /**
+     * Returns the presence for a sender that a log entry has ended. Every node gives it the same sequence number. With an index of
+     * 0, it is not taken for the duplicate of an earlier one.
+     */
     static Envelope of(Jid from, Jid to, long logIndex) {
         Presence unavailable = Presence.of(Presence.Type.UNAVAILABLE, from, to);
         return new Envelope(unavailable, null, 0, SEQUENCE_PREFIX + from + '/' + to, (int) logIndex);
@@ -42,35 +61,120 @@ final class ComponentDepartures {
         return envelope.session().startsWith(SEQUENCE_PREFIX);
     }
 
-    void add(Envelope envelope) {
+    /** @param hasSessionEnded false if the session sends its unavailable presence itself */
+    void add(PresenceSenderIdentity from, Jid to, long logIndex, boolean hasSessionEnded) {
         synchronized (recent) {
-            recent.add(new Departure(envelope, second));
-            bytes += recent.getLast().footprint();
-            evict();
+            Departure departure = renew(from.jid(), to);
+            departure.session = from.session();
+            departure.logIndex = logIndex;
+            departure.hasSessionEnded = hasSessionEnded;
         }
     }
 
-    /** Returns the recent departures for a component, oldest first. */
-    List<Envelope> recentFor(String domain) {
+    /** Returns the recipients from which a session has recently departed. */
+    List<Jid> recipientsOf(PresenceSenderIdentity from) {
         synchronized (recent) {
-            return recent.stream()
-                    .map(Departure::envelope)
-                    .filter(each -> each.recipient().domain().equals(domain))
+            return recent.getOrDefault(from.jid(), Map.of()).entrySet().stream()
+                    .filter(each -> each.getValue().session.equals(from.session()))
+                    .map(Map.Entry::getKey)
                     .toList();
         }
     }
 
-    /** Called about once a second. */
-    void tick() {
+    /** Records unavailable presence for a connection. Returns false if that was the sender's previous presence there too. */
+    boolean onUnavailable(Jid from, Jid to, String connection) {
         synchronized (recent) {
-            second++;
-            evict();
+            Departure known = find(from, to);
+            Departure departure = known == null ? renew(from, to) : known;
+            boolean isNew = !departure.deliveredOn.equals(connection);
+            departure.deliveredOn = connection;
+            return isNew;
         }
     }
 
-    private void evict() {
-        while (!recent.isEmpty() && (bytes > MAX_BYTES || second - recent.getFirst().second > RETENTION_SECONDS)) {
-            bytes -= recent.remove().footprint();
+    /** Records available presence, and returns whether its session has recently departed from that recipient. */
+    boolean onAvailable(PresenceSenderIdentity from, Jid to) {
+        synchronized (recent) {
+            Departure departure = find(from.jid(), to);
+            if (departure != null) {
+                departure.deliveredOn = "";
+            }
+            return departure != null && departure.session.equals(from.session());
         }
+    }
+
+    /** Forgets what the connections on this node have received, because a component may have used another one since. */
+    void connectionChanged(String domain) {
+        synchronized (recent) {
+            recent.values()
+                    .forEach(byRecipient -> byRecipient.forEach((to, departure) -> {
+                        if (to.domain().equals(domain)) {
+                            departure.deliveredOn = "";
+                        }
+                    }));
+        }
+    }
+
+    /** @param onlyOfEndedSessions whether the component cannot have lost what a session has sent itself */
+    List<Envelope> recentFor(String domain, boolean onlyOfEndedSessions) {
+        List<Envelope> all = new ArrayList<>();
+        synchronized (recent) {
+            recent.forEach((from, byRecipient) -> byRecipient.forEach((to, departure) -> {
+                if (to.domain().equals(domain)
+                        && departure.logIndex != 0
+                        && (departure.hasSessionEnded || !onlyOfEndedSessions)) {
+                    all.add(of(from, to, departure.logIndex));
+                }
+            }));
+        }
+        return all;
+    }
+
+    /** Called about once a second while this node serves. */
+    void tick(Predicate<String> isConnected) {
+        synchronized (recent) {
+            recent.forEach((from, byRecipient) -> byRecipient.entrySet().removeIf(each -> {
+                boolean hasExpired =
+                        isConnected.test(each.getKey().domain()) && ++each.getValue().seconds > RETENTION_SECONDS;
+                bytes -= hasExpired ? footprint(from, each.getKey()) : 0;
+                return hasExpired;
+            }));
+            recent.values().removeIf(Map::isEmpty);
+        }
+    }
+
+    private @Nullable Departure find(Jid from, Jid to) {
+        return recent.getOrDefault(from, Map.of()).get(to);
+    }
+
+    private Departure renew(Jid from, Jid to) {
+        Departure departure = find(from, to);
+        if (departure == null) {
+            departure = new Departure();
+            Map<Jid, Departure> byRecipient = recent.computeIfAbsent(from, first -> new LinkedHashMap<>(2));
+            byRecipient.put(to, departure);
+            bytes += footprint(from, to);
+            if (byRecipient.size() > MAX_PER_SENDER) {
+                removeOldestOf(from);
+            }
+            while (bytes > MAX_BYTES) {
+                removeOldestOf(recent.keySet().iterator().next());
+            }
+        }
+        departure.seconds = 0;
+        return departure;
+    }
+
+    private void removeOldestOf(Jid sender) {
+        recent.computeIfPresent(sender, (from, byRecipient) -> {
+            Jid to = byRecipient.keySet().iterator().next();
+            byRecipient.remove(to);
+            bytes -= footprint(from, to);
+            return byRecipient.isEmpty() ? null : byRecipient;
+        });
+    }
+
+    private static long footprint(Jid from, Jid to) {
+        return ENTRY_BYTES + 3L * (from.toString().length() + to.toString().length());
     }
 }

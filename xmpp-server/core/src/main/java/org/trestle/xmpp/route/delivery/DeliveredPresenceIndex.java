@@ -2,6 +2,7 @@ package org.trestle.xmpp.route.delivery;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -142,16 +143,9 @@ final class DeliveredPresenceIndex {
         return existed;
     }
 
-    /** Removes and returns all recipients of this sender's presence. */
-    Set<Watcher> removeSender(PresenceSenderIdentity from) {
-        Set<Watcher> receivers = watchersBySender.remove(from);
-        if (receivers == null) {
-            return Set.of();
-        }
-        for (Watcher receiver : receivers) {
-            removeReceived(from, receiver);
-        }
-        return receivers;
+    /** Returns all recipients of this sender's presence. */
+    List<Watcher> watchersOf(PresenceSenderIdentity from) {
+        return List.copyOf(watchersBySender.getOrDefault(from, Set.of()));
     }
 
     private void removeReceived(PresenceSenderIdentity from, Watcher receiver) {

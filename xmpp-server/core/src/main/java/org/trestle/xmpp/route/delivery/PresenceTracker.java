@@ -2,11 +2,12 @@ package org.trestle.xmpp.route.delivery;
 
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
@@ -34,6 +36,7 @@ import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.PresenceSender;
 
 /**
@@ -42,12 +45,24 @@ import org.trestle.xmpp.session.PresenceSender;
  * the sender's own node may have failed.
  *
  * <p>Only presence that does not follow from a subscription between local accounts is recorded here; see
- * {@link #setDerivedTracking}.
+ * {@link Broadcasts}.
  *
- * <p>A component can have connections on several nodes. All of these nodes track the presence delivered to it, so that
- * whichever connection is active when the sender ends gets the unavailable presence.
+ * <p>The {@link ComponentDepartureAnnouncer} derives which components have a session's presence. The entries here cover the rest: late
+ * presence, that of other components, and that which the directory does not list. All nodes with a connection of the recipient have them.
  */
 public final class PresenceTracker implements ClusterSessionDirectory.Listener {
+    /** The presence that sessions get because of their subscriptions. */
+    public interface Broadcasts {
+        /** Returns whether a session learns of a sender's end without an entry in the tracker. */
+        boolean announcesEndOf(Binding sender, ClientSession recipient);
+
+        /** Returns whether this node has the available presence of a session. */
+        boolean isCached(Binding sender);
+
+        /** Sends a session the presence of an available contact again. Runs on the session's event loop. */
+        void sendAgain(FullJid contact, ClientSession recipient);
+    }
+
     private final Supplier<NodeId> self;
     private final ClusterSessionDirectory directory;
     private final Tables tables;
@@ -63,13 +78,35 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final AwaitedConnectors awaited = new AwaitedConnectors();
     private final BooleanSupplier serving;
     private final ResourceBudget budget;
-    private BiPredicate<Binding, ClientSession> isDerived = (sender, recipient) -> false;
-    private Predicate<Binding> isRecorded = sender -> false;
+    private final ComponentDepartureAnnouncer announcer;
+    private final Predicate<Jid> isComponentAddress;
+    private final Consumer<Envelope> router;
+    private final PresenceRules subscriptions;
+    private @Nullable Broadcasts broadcasts;
     private BiConsumer<@Nullable Endpoint, Envelope> unavailableSender = (endpoint, presence) -> {};
 
-    /** @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself */
+    /**
+     * @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself
+     * @param router routes a probe
+     */
     public PresenceTracker(
-            RouterDependencies dependencies, RoutingFrameSender link, RouteMeters meters, Predicate<String> isRemote) {
+            RouterDependencies dependencies,
+            RoutingFrameSender link,
+            RouteMeters meters,
+            PresenceRules subscriptions,
+            Predicate<String> isRemote,
+            Predicate<Jid> isComponent,
+            Consumer<Envelope> router) {
+        this.announcer = new ComponentDepartureAnnouncer(
+                dependencies.cluster(),
+                subscriptions,
+                isComponent,
+                departures,
+                meters,
+                departure -> unavailableSender.accept(null, departure));
+        this.isComponentAddress = isComponent;
+        this.subscriptions = subscriptions;
+        this.router = router;
         this.isRemote = isRemote;
         this.serving = dependencies.cluster()::serving;
         this.self = dependencies.cluster()::self;
@@ -90,25 +127,37 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         return budget;
     }
 
-    /**
-     * @param isDerived whether a session learns of a sender's end without an entry here, because of its subscription
-     * @param isRecorded whether this node has a sender's broadcast presence. Without it, the end of a sender that has just become
-     *     unavailable in the directory is not announced, so its recipients need an entry here
-     */
-    public void setDerivedTracking(BiPredicate<Binding, ClientSession> isDerived, Predicate<Binding> isRecorded) {
-        this.isDerived = isDerived;
-        this.isRecorded = isRecorded;
+    public void setBroadcasts(Broadcasts broadcasts) {
+        this.broadcasts = broadcasts;
+    }
+
+    private Broadcasts broadcasts() {
+        return Objects.requireNonNull(broadcasts);
+    }
+
+    public boolean isComponentAddress(Jid address) {
+        return isComponentAddress.test(address);
+    }
+
+    private @Nullable Binding binding(Jid address) {
+        return address instanceof FullJid full
+                ? directory.binding(full.bareJid().toString(), full.resource())
+                : null;
+    }
+
+    /** The envelope names the session even if the presence has been rerouted, and no longer has a source. */
+    private PresenceSenderIdentity senderOf(Jid from, Envelope envelope) {
+        return new PresenceSenderIdentity(
+                from, domains.test(from.domain()) ? PresenceSenderIdentity.sessionOf(envelope.session()) : "");
     }
 
     private boolean isDerived(PresenceSenderIdentity from, Endpoint recipient) {
-        Binding sender = from.jid() instanceof FullJid full
-                ? directory.binding(full.bareJid().toString(), full.resource())
-                : null;
+        Binding sender = binding(from.jid());
         return sender != null
                 && (from.session().isEmpty() || sender.session().equals(from.session()))
                 && recipient instanceof ClientSession session
-                && isDerived.test(sender, session)
-                && isRecorded.test(sender);
+                && broadcasts().announcesEndOf(sender, session)
+                && broadcasts().isCached(sender);
     }
 
     /** Forgets a sender whose unavailable presence a session gets because of its subscription. Runs on its event loop. */
@@ -137,7 +186,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 || from.equals(endpoint.address())) {
             return false;
         }
-        PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
+        PresenceSenderIdentity sender = senderOf(from, envelope);
         return !ledger.hasFewEntries(sender)
                 && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS, payerOf(presence, envelope));
     }
@@ -148,23 +197,26 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     /** Returns whether the endpoint has received available presence from the sender of this presence. */
-    boolean isTracked(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
+    boolean isTracked(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        return from != null
-                && to != null
-                && ledger.contains(PresenceSenderIdentity.of(from, source), watcher(endpoint, to));
+        return from != null && to != null && ledger.contains(senderOf(from, envelope), watcher(endpoint, to));
     }
 
     /** Records that an endpoint has received available presence. Runs on the endpoint's event loop. */
     void onAvailable(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        if (from != null
-                && to != null
-                && !from.equals(endpoint.address())
-                && !isFromRemoteUser(from, envelope.priority())) {
-            PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
+        if (from != null && to != null && !from.equals(endpoint.address()) && !isFromRemoteUser(from, envelope)) {
+            PresenceSenderIdentity sender = senderOf(from, envelope);
+            if (isComponent(endpoint.audience())
+                    && departures.onAvailable(sender, to)
+                    && !sender.session().isEmpty()
+                    && !exists(sender)) {
+                announcer.announce(sender, to, true);
+                probeSuccessor(from, to);
+                return;
+            }
             if (isDerived(sender, endpoint)
                     || !track(sender, watcher(endpoint, to), envelope.priority(), payerOf(presence, envelope))) {
                 return;
@@ -179,10 +231,10 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     /**
      * Returns whether the sender is a user of another server. Both its domain and its priority are checked, because the
      * domain of a component that has just been removed also looks remote. Unlike components, remote users have the
-     * anonymous priority.
+     * anonymous priority. A rerouted stanza has lost its priority.
      */
-    private boolean isFromRemoteUser(Jid from, Priority sender) {
-        return sender == Priority.ANONYMOUS && isRemote.test(from.domain());
+    private boolean isFromRemoteUser(Jid from, Envelope envelope) {
+        return (envelope.source() == null || envelope.priority() == Priority.ANONYMOUS) && isRemote.test(from.domain());
     }
 
     /**
@@ -190,21 +242,64 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
      * duplicate and must be dropped: the sender has left the directory, and the server has already sent unavailable
      * presence on its behalf. Runs on the endpoint's event loop.
      */
-    boolean onUnavailable(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
+    boolean onUnavailable(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
-        Jid to = presence.to();
-        if (from == null || to == null || (source != null && isFromRemoteUser(from, source.priority()))) {
+        Jid to = envelope.recipient();
+        if (from == null) {
             return true;
         }
-        PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, source);
+        if (ComponentDepartures.isDeparture(envelope)) {
+            return !isAvailableAgain(from, watcher(endpoint, to)) && departures.onUnavailable(from, to, endpoint.id());
+        }
+        PresenceSenderIdentity sender = senderOf(from, envelope);
+        boolean wasTracked = untrack(sender, to, endpoint);
+        boolean isNeeded = exists(sender)
+                || isFromRemoteUser(from, envelope)
+                || (!isAvailableAgain(from, watcher(endpoint, to))
+                        && (wasTracked
+                                || (envelope.hops() == 0 && envelope.source() != null)
+                                || ledger.isFull(endpoint.audience())));
+        if (isNeeded && isComponent(endpoint.audience()) && !sender.session().isEmpty()) {
+            departures.onUnavailable(from, to, endpoint.id());
+        }
+        if (wasTracked && !isNeeded) {
+            probeSuccessor(from, watcher(endpoint, to).to());
+        }
+        return isNeeded;
+    }
+
+    private boolean untrack(PresenceSenderIdentity sender, Jid to, Endpoint endpoint) {
         if (endpoint instanceof ClientSession session) {
-            session.management().replication().presenceReceived(false, from, sender.session());
+            session.management().replication().presenceReceived(false, sender.jid(), sender.session());
         }
-        if (ledger.remove(sender, watcher(endpoint, to))) {
+        boolean wasTracked = ledger.remove(sender, watcher(endpoint, to));
+        if (wasTracked) {
             shareWithOtherConnections(endpoint, false, sender, to);
-            return true;
         }
-        return exists(sender) || ledger.isFull(endpoint.audience());
+        return wasTracked;
+    }
+
+    /**
+     * Restores a contact's presence after routed unavailable presence that a later broadcast has overtaken. Only presence that a live
+     * session has directed at the recipient stays in effect, and in a cluster that has a sequence number. Runs on the endpoint's event loop.
+     */
+    void afterUnavailable(Envelope envelope, Endpoint endpoint) {
+        if (endpoint instanceof ClientSession session
+                && envelope.stanza().from() instanceof FullJid from
+                && (!exists(senderOf(from, envelope))
+                        || (envelope.sequenceNumber() == 0
+                                && session.context().replication().supportsFailover()))) {
+            broadcasts().sendAgain(from, session);
+        }
+    }
+
+    /** Asks for the presence of the session that has an address now, because that of an ended one may have replaced it. */
+    private void probeSuccessor(Jid address, Jid recipient) {
+        if (binding(address) != null
+                && address.bare() instanceof BareJid account
+                && (account.equals(recipient.bare()) || subscriptions.isSubscriber(account, recipient))) {
+            router.accept(new Envelope(Presence.of(Presence.Type.PROBE, recipient, address), null, 0));
+        }
     }
 
     private static DeliveredPresenceIndex.Watcher watcher(Endpoint endpoint, Jid to) {
@@ -259,8 +354,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     /** Performs the periodic work. Called about once a second. */
     public void tick() {
         verifySenders();
-        departures.tick();
         if (serving.getAsBoolean()) {
+            announcer.tick();
             awaited.tick().stream()
                     .filter(domain -> directory.active(domain) == null)
                     .forEach(this::onComponentEnded);
@@ -286,7 +381,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         tables.barrier().thenRun(() -> {
             for (PresenceSenderIdentity from : now) {
                 if (unverified.remove(from) && !exists(from)) {
-                    onSenderEnded(from);
+                    onSenderEnded(from, true, session -> false);
                 }
             }
         });
@@ -354,12 +449,23 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     @Override
+    public void updated(Binding before, Binding after) {
+        announcer.updated(before, after);
+    }
+
+    @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         Jid from = Jid.parse(binding.account() + '/' + binding.resource());
         if (from != null) {
-            Predicate<ClientSession> isNotified = session -> isDerived.test(binding, session);
-            onSenderEnded(new PresenceSenderIdentity(from, binding.session()), isNotified);
-            onSenderEnded(new PresenceSenderIdentity(from, ""), isNotified);
+            PresenceSenderIdentity sender = new PresenceSenderIdentity(from, binding.session());
+            Set<Jid> untracked = announcer.recipientsOf(binding);
+            untracked.addAll(departures.recipientsOf(sender));
+            untracked.removeIf(
+                    to -> ledger.contains(sender, new DeliveredPresenceIndex.Watcher(audience(to.domain()), to)));
+            untracked.forEach(to -> announcer.announce(sender, to, false));
+            Predicate<ClientSession> isNotified = session -> broadcasts().announcesEndOf(binding, session);
+            onSenderEnded(sender, false, isNotified);
+            onSenderEnded(new PresenceSenderIdentity(from, ""), false, isNotified);
         }
     }
 
@@ -370,6 +476,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
      */
     @Override
     public void attached(ComponentConnectionEntry attachment) {
+        announcer.connectionChanged(attachment.domain());
         if (awaited.remove(attachment.domain()) && !ConnectorSessions.isConnector(attachment)) {
             onComponentEnded(attachment.domain());
         }
@@ -389,9 +496,14 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
 
     @Override
     public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
+        ComponentConnectionEntry next = directory.active(attachment.domain());
+        if (next != null && next.index() < attachment.index()) {
+            announcer.connectionChanged(attachment.domain());
+        }
         if (cause == ClusterSessionDirectory.Cause.NODE_LOST
-                && !attachment.node().equals(self.get())) {
-            departures.recentFor(attachment.domain()).forEach(each -> unavailableSender.accept(null, each));
+                && next != null
+                && next.node().equals(self.get())) {
+            announcer.repeat(attachment.domain());
         }
         if (!isAttachedHere(attachment.domain())) {
             ledger.removeAudience(audience(attachment.domain()));
@@ -404,56 +516,53 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private void onComponentEnded(String domain) {
         for (PresenceSenderIdentity from : new ArrayList<>(ledger.senders())) {
             if (from.jid().domain().equals(domain)) {
-                onSenderEnded(from);
+                onSenderEnded(from, false, session -> false);
             }
         }
     }
 
-    private void onSenderEnded(PresenceSenderIdentity from) {
-        onSenderEnded(from, session -> false);
-    }
-
-    private void onSenderEnded(PresenceSenderIdentity from, Predicate<ClientSession> isNotified) {
-        for (DeliveredPresenceIndex.Watcher watcher : ledger.removeSender(from)) {
-            if (hasPresenceOfSuccessor(from.jid(), watcher)) {
-                continue;
-            }
+    /** @param isLate whether the presence has arrived after its sender had ended */
+    private void onSenderEnded(PresenceSenderIdentity from, boolean isLate, Predicate<ClientSession> isNotified) {
+        for (DeliveredPresenceIndex.Watcher watcher : ledger.watchersOf(from)) {
             if (isComponent(watcher.audience())) {
-                announceToComponent(ComponentDepartures.of(from.jid(), watcher.to(), directory.appliedIndex()));
+                ledger.remove(from, watcher);
+                announcer.announce(from, watcher.to(), isLate);
+                if (isLate || hasPresenceOfSuccessor(from.jid(), watcher)) {
+                    probeSuccessor(from.jid(), watcher.to());
+                }
             } else if (endpoints.get(watcher.audience()) instanceof ClientSession session
                     && !isNotified.test(session)) {
+                // The entry stays until the delivery, so that a session that moves meanwhile takes it along.
                 meters.announced();
                 Presence unavailable = Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to());
-                unavailableSender.accept(session, new Envelope(unavailable, null, 0));
+                unavailableSender.accept(session, new Envelope(unavailable, null, 0, from.session(), 0));
+            } else {
+                ledger.remove(from, watcher);
             }
         }
     }
 
-    private void announceToComponent(Envelope departure) {
-        ComponentConnectionEntry active = directory.active(departure.recipient().domain());
-        if (active != null && active.node().equals(self.get())) {
-            meters.announced();
-            unavailableSender.accept(null, departure);
-        } else {
-            departures.add(departure);
-        }
+    /** Forgets the sender of an unavailable presence that a session must not get. */
+    public void discard(Envelope unavailable, Endpoint session) {
+        session.onLoop(() -> onUnavailable((Presence) unavailable.stanza(), unavailable, session));
     }
 
-    /** Returns whether a departure has waited so long that the component has the presence of the sender's next session. */
-    boolean isObsolete(Envelope departure, Endpoint component) {
-        Jid from = departure.stanza().from();
-        return from != null && hasPresenceOfSuccessor(from, watcher(component, departure.recipient()));
+    /** Returns whether the recipient has, or is about to get, the presence of the session that has an address now. */
+    private boolean isAvailableAgain(Jid from, DeliveredPresenceIndex.Watcher watcher) {
+        Binding now = binding(from);
+        return hasPresenceOfSuccessor(from, watcher)
+                || (now != null && isComponent(watcher.audience()) && announcer.isAvailableTo(now, watcher.to()));
     }
 
     /**
      * Returns whether the recipient has already received presence from a newer session with the sender's full JID. If
      * this node lags behind in the Raft log, that presence can arrive before this node learns that the older session
-     * has ended.
+     * has ended, or that the newer one exists.
      */
     private boolean hasPresenceOfSuccessor(Jid from, DeliveredPresenceIndex.Watcher watcher) {
-        Binding now =
-                from instanceof FullJid full ? directory.binding(full.bareJid().toString(), full.resource()) : null;
-        return now != null && ledger.contains(new PresenceSenderIdentity(from, now.session()), watcher);
+        Binding now = binding(from);
+        return (now != null && ledger.contains(new PresenceSenderIdentity(from, now.session()), watcher))
+                || unverified.stream().anyMatch(each -> each.jid().equals(from) && ledger.contains(each, watcher));
     }
 
     public boolean hasPresenceOf(String audience, Jid from) {

@@ -266,10 +266,10 @@ public final class StanzaDispatcher {
         }
         boolean wasAvailable = presence != null
                 && presence.type() == Presence.Type.UNAVAILABLE
-                && presenceTracker.isTracked(presence, envelope.source(), endpoint);
+                && presenceTracker.isTracked(presence, envelope, endpoint);
         if (presence != null
                 && presence.type() == Presence.Type.UNAVAILABLE
-                && isSuperfluous(presence, envelope, endpoint)) {
+                && !presenceTracker.onUnavailable(presence, envelope, endpoint)) {
             meters.dropped(StanzaDropReason.GOODBYE_TWICE);
             skipped(endpoint, envelope);
             return;
@@ -299,19 +299,14 @@ public final class StanzaDispatcher {
                 meters.count(RouteOutcome.DELIVERED);
                 if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
                     presenceTracker.onAvailable(presence, envelope, endpoint);
+                } else if (presence != null && presence.type() == Presence.Type.UNAVAILABLE) {
+                    presenceTracker.afterUnavailable(envelope, endpoint);
                 }
             }
             case REFUSED -> refuse(endpoint, envelope);
             case FULL -> overrun(endpoint, envelope);
             case CLOSED -> handleMiss(endpoint.id(), endpoint, recipient, envelope);
         }
-    }
-
-    /** Stops tracking the sender of an unavailable presence, and returns whether the recipient must not get it. */
-    private boolean isSuperfluous(Presence unavailable, Envelope envelope, Endpoint endpoint) {
-        return ComponentDepartures.isDeparture(envelope)
-                ? presenceTracker.isObsolete(envelope, endpoint)
-                : !presenceTracker.onUnavailable(unavailable, envelope.source(), endpoint) && envelope.hops() > 0;
     }
 
     /**

@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -37,6 +39,7 @@ import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.presence.PresenceChange.Kind;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.ContactChange;
 import org.trestle.xmpp.session.PresenceBroadcasts;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionAttribute;
@@ -51,7 +54,11 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * it. A session that moves here gets the changes of the time before its move again.
  */
 public final class PresenceBroadcaster
-        implements PresenceBroadcasts, PresenceWatcher.Host, ClusterSessionDirectory.Listener, AutoCloseable {
+        implements PresenceBroadcasts,
+                PresenceWatcher.Host,
+                PresenceTracker.Broadcasts,
+                ClusterSessionDirectory.Listener,
+                AutoCloseable {
     /** Whether other nodes may have the session's presence. It is then broadcast even after the last subscriber has left. */
     private static final SessionAttribute<Boolean> ANNOUNCED = SessionAttribute.flag("presence-announced");
 
@@ -60,6 +67,9 @@ public final class PresenceBroadcaster
 
     /** A departure waits this long for a slow client. Other nodes keep it longer, in case that client's node fails. */
     private static final int MAX_DEPARTURE_DELAY_TICKS = 30;
+
+    /** Two nodes may count this many ticks more or less in the same time, if one of them stops serving. */
+    private static final int TICK_MARGIN = 10;
 
     private static final int REQUEST_INTERVAL_TICKS = 3;
 
@@ -83,6 +93,7 @@ public final class PresenceBroadcaster
     private final RouteMeters meters;
     private final Consumer<Envelope> router;
     private final PresenceCache cache;
+    private final EarlierChangesQuery earlierChanges;
     private final List<ListenerRegistration> registrations;
     private final AtomicInteger queuedDeliveries = new AtomicInteger();
 
@@ -100,6 +111,10 @@ public final class PresenceBroadcaster
 
     private final Map<BareJid, List<PresenceWatcher>> watchers = new ConcurrentHashMap<>();
     private final Map<String, Move> moves = new HashMap<>();
+
+    /** The sessions that have recently become unavailable in the directory, with the tick at which they did. */
+    private final Map<String, Long> withdrawn = new HashMap<>();
+
     private long flushedDepartures;
     private long ticks;
 
@@ -126,7 +141,13 @@ public final class PresenceBroadcaster
         this.meters = meters;
         this.router = router;
         this.cache = new PresenceCache(tracker.budget());
+        this.earlierChanges = new EarlierChangesQuery(cluster, dependencies.timers(), this::recentChanges);
         this.registrations = List.of(directory.listen(this), cluster.onServing(this::onServingChanged));
+    }
+
+    @Override
+    public boolean isComponent(Jid address) {
+        return tracker.isComponentAddress(address);
     }
 
     @Override
@@ -201,7 +222,7 @@ public final class PresenceBroadcaster
             boolean isSameSession = known != null && known.session().equals(broadcast.session());
             boolean isKnown = kind == Kind.AVAILABLE
                     ? known != null && isSameSession && presence.equals(known.presence())
-                    : known == null || !known.isAvailable();
+                    : known == null ? !withdrawn.containsKey(broadcast.session()) : !known.isAvailable();
             if ((known != null && isSameSession && known.kind() == Kind.ENDED) || (broadcast.isRepeated() && isKnown)) {
                 return;
             }
@@ -212,13 +233,27 @@ public final class PresenceBroadcaster
     }
 
     @Override
+    public void updated(Binding before, Binding after) {
+        if (isEnabled()
+                && SessionAvailabilityCodec.isAvailable(before)
+                && !SessionAvailabilityCodec.isAvailable(after)) {
+            synchronized (lock) {
+                // The session's node may fail before it broadcasts that, and the session's end would then go unnoticed.
+                withdrawn.put(after.session(), ticks);
+            }
+        }
+    }
+
+    @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         requested.remove(binding.session());
+        boolean wasAvailable = SessionAvailabilityCodec.isAvailable(binding);
         synchronized (lock) {
             moves.remove(binding.session());
+            wasAvailable |= withdrawn.remove(binding.session()) != null;
         }
         if (isEnabled() && Jid.parse(binding.account() + '/' + binding.resource()) instanceof FullJid jid) {
-            end(jid, binding.session(), SessionAvailabilityCodec.isAvailable(binding));
+            end(jid, binding.session(), wasAvailable);
         }
     }
 
@@ -233,7 +268,9 @@ public final class PresenceBroadcaster
             PresenceChange known = cache.of(jid);
             boolean hasEnded = (known != null && known.isAvailable())
                     ? known.session().equals(session)
-                    : (wasAvailable && !subscribers.isEmpty());
+                    : (wasAvailable
+                            && (!subscribers.isEmpty() || isYoung())
+                            && (known == null || !known.session().equals(session)));
             if (!hasEnded) {
                 return;
             }
@@ -247,7 +284,7 @@ public final class PresenceBroadcaster
         return loop.inEventLoop() ? loop : null;
     }
 
-    /** Returns whether a session gets unavailable presence from this class when the sender ends. */
+    @Override
     public boolean announcesEndOf(Binding sender, ClientSession recipient) {
         return isEnabled()
                 && SessionAvailabilityCodec.isAvailable(sender)
@@ -320,8 +357,83 @@ public final class PresenceBroadcaster
     }
 
     @Override
-    public void watchAfterMove(ClientSession session) {
-        startWatcher(session, true);
+    public void continueAfterMove(ClientSession session) {
+        if (session.presence() != null) {
+            startWatcher(session, true);
+        }
+        if (isEnabled()) {
+            session.runLater(() -> repairAfterMove(session));
+        }
+    }
+
+    private void repairAfterMove(ClientSession session) {
+        if (session.isClosed() || session.isSuperseded()) {
+            return;
+        }
+        session.presenceState().repeatAfterMove();
+        Presence current = session.presence();
+        for (Jid subscriber : subscriptions.otherSubscribers(session.address().bareJid())) {
+            // A component that has lost the same node may have probed in vain.
+            if (current != null && subscriber.local() == null && isComponent(subscriber)) {
+                session.context().router().route(current.withTo(subscriber), session);
+            }
+        }
+        int knownTicks;
+        synchronized (lock) {
+            if (!isYoung()) {
+                return;
+            }
+            knownTicks = (int) Math.max(0, ticks - TICK_MARGIN);
+        }
+        otherNodes()
+                .forEach(node -> earlierChanges.ask(node, session, knownTicks, changes -> catchUp(session, changes)));
+    }
+
+    /** Returns whether a session that moves here may have missed changes from before this node's start. Needs the lock. */
+    private boolean isYoung() {
+        return ticks < 2 * REPLAY_TICKS;
+    }
+
+    /** Returns the changes of an account's roster, and the addresses that its sessions must no longer show as available. */
+    private List<ContactChange> recentChanges(BareJid account, int omittedTicks) {
+        long upTo;
+        synchronized (lock) {
+            upTo = omittedTicks == 0 ? cache.sequence() : cache.sequenceBefore(omittedTicks);
+        }
+        List<ContactChange> ofRoster = subscriptions.recentChanges(account);
+        Stream<PresenceChange> ofFormerContacts = ofRoster.stream()
+                .flatMap(change -> change.lostTo() && change.contact() instanceof BareJid former
+                        ? cache.of(former).stream()
+                        : Stream.empty());
+        Stream<PresenceChange> departures = Stream.concat(
+                publishers(account).stream()
+                        .flatMap(contact -> cache.of(contact).stream())
+                        .filter(each ->
+                                !each.isAvailable() && isSubscriber(each.jid().bareJid(), account)),
+                ofFormerContacts.filter(each -> !each.isAvailable()));
+        return Stream.concat(
+                        ofRoster.stream(),
+                        departures
+                                .filter(each -> each.sequence() <= upTo)
+                                .map(each -> new ContactChange(each.jid(), true, false)))
+                .toList();
+    }
+
+    /** Sends a session those of another node's changes that this node has not seen. */
+    private void catchUp(ClientSession session, List<ContactChange> changes) {
+        Set<ContactChange> seen =
+                new HashSet<>(subscriptions.recentChanges(session.address().bareJid()));
+        List<ContactChange> ofRoster = new ArrayList<>();
+        for (ContactChange change : changes) {
+            if (change.contact() instanceof FullJid departed) {
+                if (cache.of(departed) == null && watcherOf(session) != null) {
+                    sendEnd(session, departed, "");
+                }
+            } else if (!seen.contains(change)) {
+                ofRoster.add(change);
+            }
+        }
+        subscriptions.catchUp(session, ofRoster);
     }
 
     private void startWatcher(ClientSession session, boolean hasMoved) {
@@ -399,10 +511,31 @@ public final class PresenceBroadcaster
     @Override
     public void contactRemoved(ClientSession session, BareJid contact) {
         PresenceWatcher watcher = watcherOf(session);
-        for (PresenceChange each : watcher == null ? List.<PresenceChange>of() : cache.of(contact)) {
-            if (each.isAvailable() || Objects.requireNonNull(watcher).isBehind()) {
-                send(session, new PresenceChange(each.jid(), each.session(), Kind.ENDED, null, 0, 0, null), false);
-            }
+        if (watcher == null) {
+            return;
+        }
+        watcher.contactRemoved();
+        // The client may lack a departure, and this node the presence that the client has from another one.
+        Map<FullJid, String> sessions = new LinkedHashMap<>();
+        cache.of(contact).forEach(each -> sessions.put(each.jid(), each.session()));
+        directory.bindings(contact.toString()).stream()
+                .filter(SessionAvailabilityCodec::isAvailable)
+                .forEach(each -> sessions.put(contact.withResource(each.resource()), each.session()));
+        sessions.forEach((jid, id) -> sendEnd(session, jid, id));
+    }
+
+    private void sendEnd(ClientSession recipient, FullJid contact, String contactSession) {
+        send(recipient, new PresenceChange(contact, contactSession, Kind.ENDED, null, 0, 0, null), false);
+    }
+
+    @Override
+    public void sendAgain(FullJid contact, ClientSession recipient) {
+        PresenceChange current = cache.of(contact);
+        if (current != null
+                && current.isAvailable()
+                && watcherOf(recipient) != null
+                && isSubscriber(contact.bareJid(), recipient.address().bareJid())) {
+            send(recipient, current, false);
         }
     }
 
@@ -459,7 +592,7 @@ public final class PresenceBroadcaster
         }
     }
 
-    /** Returns whether this node has the available presence of a session. */
+    @Override
     public boolean isCached(Binding session) {
         return Jid.parse(session.account()) instanceof BareJid account && isCached(account, session);
     }
@@ -510,6 +643,7 @@ public final class PresenceBroadcaster
             cache.tick();
             repeatsRequests = ++ticks % REQUEST_INTERVAL_TICKS == 0;
             moves.values().removeIf(move -> ticks - move.tick > 2 * REPLAY_TICKS);
+            withdrawn.values().removeIf(tick -> ticks - tick > PresenceCache.RETENTION_TICKS);
             expireDepartures();
         }
         if (repeatsRequests) {

@@ -85,13 +85,11 @@ final class PresenceCache {
         List<PresenceChange> entries = removeFrom(of(jid.bareJid()), jid);
         // Half of the budget stays free for the presence that is tracked for each recipient.
         boolean fits = footprint <= MAX_KEPT_BYTES && budget.used() + footprint <= budget.limit() / 2;
-        PresenceChange kept = fits && change.isAvailable() ? change : change.withoutPresence();
+        PresenceChange kept = fits ? change : change.withoutPresence();
         entries.add(kept);
         byAccount.put(jid.bareJid(), List.copyOf(entries));
-        if (kept.isAvailable()) {
-            budget.acquire(bytes(kept));
-        } else {
-            budget.acquire(ENTRY_BYTES);
+        budget.acquire(bytes(kept));
+        if (!kept.isAvailable()) {
             departures.add(kept);
         }
         return change;
@@ -109,9 +107,12 @@ final class PresenceCache {
         return others;
     }
 
-    /** An entry without content is not charged, because the session directory has room for only so many. */
-    private static int bytes(PresenceChange available) {
-        return available.presence() == null ? 0 : ENTRY_BYTES + available.footprint();
+    /** An available entry without content is not charged, because the session directory has room for only so many. */
+    private static int bytes(PresenceChange entry) {
+        if (entry.presence() == null) {
+            return entry.isAvailable() ? 0 : ENTRY_BYTES;
+        }
+        return ENTRY_BYTES + entry.footprint();
     }
 
     /** Returns whether a change is the latest one of its full JID. */
@@ -141,7 +142,7 @@ final class PresenceCache {
     void forgetDepartures(long upTo) {
         while (!departures.isEmpty() && departures.element().sequence() <= upTo) {
             PresenceChange oldest = departures.remove();
-            budget.release(ENTRY_BYTES);
+            budget.release(bytes(oldest));
             if (isCurrent(oldest)) {
                 byAccount.computeIfPresent(
                         oldest.jid().bareJid(),

@@ -56,6 +56,7 @@ final class PresenceWatcher implements PacedOutput.Source {
     private volatile boolean behind;
     private boolean needsNextPass;
     private boolean checksForMissing;
+    private boolean hasLostContact;
     private boolean stopped;
 
     PresenceWatcher(ClientSession session, PresenceCache cache, Host host) {
@@ -79,13 +80,21 @@ final class PresenceWatcher implements PacedOutput.Source {
         fallBehind(presenceAfter, departuresAfter, upTo);
     }
 
+    /** From now on, a change may have been queued for a subscription that has ended. */
+    void contactRemoved() {
+        hasLostContact = true;
+    }
+
     void stop() {
         stopped = true;
     }
 
     /** Handles a change of a contact's presence. Changes of different contacts may arrive in any order. */
     void changed(PresenceChange change) {
-        if (stopped) {
+        if (stopped
+                || (hasLostContact
+                        && change.isAvailable()
+                        && !host.isSubscriber(change.jid().bareJid(), account()))) {
             return;
         }
         if (change.sequence() <= coveredAfter) {

@@ -32,8 +32,8 @@ final class DeliveredPresenceIndexTest {
         add(ALICE, BOB);
         add(ALICE, BOB);
         add(ALICE, DAVE);
-        assertEquals(Set.of(BOB, DAVE), ledger.removeSender(ALICE));
-        assertEquals(Set.of(), ledger.removeSender(ALICE));
+        assertEquals(Set.of(BOB, DAVE), removeSender(ALICE));
+        assertEquals(Set.of(), removeSender(ALICE));
         assertEquals(0, ledger.size());
     }
 
@@ -42,7 +42,7 @@ final class DeliveredPresenceIndexTest {
         add(ALICE, BOB);
         assertTrue(ledger.remove(ALICE, BOB));
         assertFalse(ledger.remove(ALICE, BOB));
-        assertEquals(Set.of(), ledger.removeSender(ALICE));
+        assertEquals(Set.of(), removeSender(ALICE));
     }
 
     @Test
@@ -51,7 +51,7 @@ final class DeliveredPresenceIndexTest {
         add(CAROL, BOB);
         add(CAROL, DAVE);
         ledger.removeAudience("s1");
-        assertEquals(Set.of(DAVE), ledger.removeSender(CAROL));
+        assertEquals(Set.of(DAVE), removeSender(CAROL));
         assertEquals(0, ledger.size());
     }
 
@@ -61,7 +61,7 @@ final class DeliveredPresenceIndexTest {
         assertTrue(add(CAROL, BOB));
         assertFalse(add(new PresenceSenderIdentity(Jid.of("eve@trestle.test/e"), ""), BOB));
         assertTrue(add(ALICE, BOB));
-        ledger.removeSender(ALICE);
+        removeSender(ALICE);
         assertTrue(add(new PresenceSenderIdentity(Jid.of("eve@trestle.test/e"), ""), BOB));
     }
 
@@ -86,9 +86,15 @@ final class DeliveredPresenceIndexTest {
         int first = addUntilRefused(ALICE);
         assertTrue(budget.used() < budget.limit() * 6 / 10, budget.used() + " bytes");
         assertTrue(addUntilRefused(CAROL) > 5);
-        ledger.removeSender(ALICE);
-        ledger.removeSender(CAROL);
+        removeSender(ALICE);
+        removeSender(CAROL);
         assertEquals(0, budget.used());
         assertEquals(first, addUntilRefused(ALICE));
+    }
+
+    private Set<DeliveredPresenceIndex.Watcher> removeSender(PresenceSenderIdentity from) {
+        Set<DeliveredPresenceIndex.Watcher> watchers = Set.copyOf(ledger.watchersOf(from));
+        watchers.forEach(each -> ledger.remove(from, each));
+        return watchers;
     }
 }

@@ -1,0 +1,119 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
+
+/**
+ * Tells components that a session is gone (RFC 6121 4.5.2, 4.6.3). The recipients follow from the session's directory entry and its
+ * account's roster, so they do not depend on the connection or the node that has delivered its presence. Thread-safe.
+ */
+final class ComponentDepartureAnnouncer {
+    /** A new connection first gets the stanzas that have waited for it, because a departure should not overtake them. */
+    private static final int REPEAT_DELAY_TICKS = 2;
+
+    private final Cluster cluster;
+    private final ClusterSessionDirectory directory;
+    private final PresenceRules subscriptions;
+    private final Predicate<Jid> isComponent;
+    private final ComponentDepartures recent;
+    private final RouteMeters meters;
+    private final Consumer<Envelope> router;
+
+    /** The components whose connections have changed, with the ticks until their departures are repeated. */
+    private final Map<String, Integer> changed = new ConcurrentHashMap<>();
+
+    ComponentDepartureAnnouncer(
+            Cluster cluster,
+            PresenceRules subscriptions,
+            Predicate<Jid> isComponent,
+            ComponentDepartures recent,
+            RouteMeters meters,
+            Consumer<Envelope> router) {
+        this.cluster = cluster;
+        this.directory = cluster.directory();
+        this.subscriptions = subscriptions;
+        this.isComponent = isComponent;
+        this.recent = recent;
+        this.meters = meters;
+        this.router = router;
+    }
+
+    /** Returns the component addresses to which a session is available. */
+    Set<Jid> recipientsOf(Binding session) {
+        Set<Jid> recipients = new LinkedHashSet<>(SessionAvailabilityCodec.components(session));
+        if (SessionAvailabilityCodec.isAvailable(session) && Jid.parse(session.account()) instanceof BareJid account) {
+            subscriptions.otherSubscribers(account).stream().filter(isComponent).forEach(recipients::add);
+        }
+        return recipients;
+    }
+
+    /** Returns whether a session is available to a component address. */
+    boolean isAvailableTo(Binding session, Jid to) {
+        return SessionAvailabilityCodec.components(session).contains(to)
+                || (SessionAvailabilityCodec.isAvailable(session)
+                        && to.resource() == null
+                        && subscriptions.isSubscriber(BareJid.of(session.account()), to));
+    }
+
+    /** Remembers to whom a session is about to send unavailable presence, in case that is lost. */
+    void updated(Binding before, Binding after) {
+        boolean hasWithdrawn =
+                SessionAvailabilityCodec.isAvailable(before) && !SessionAvailabilityCodec.isAvailable(after);
+        for (Jid to : hasWithdrawn ? recipientsOf(before) : SessionAvailabilityCodec.components(before)) {
+            if (!isAvailableTo(after, to)) {
+                Jid from = BareJid.of(after.account()).withResource(after.resource());
+                recent.add(new PresenceSenderIdentity(from, after.session()), to, directory.appliedIndex(), false);
+            }
+        }
+    }
+
+    /** @param isLate whether the component may have received the presence after the sender's departure */
+    void announce(PresenceSenderIdentity from, Jid to, boolean isLate) {
+        long index = directory.appliedIndex();
+        recent.add(from, to, index, true);
+        ComponentConnectionEntry active = directory.active(to.domain());
+        if (active != null && (isLate || active.node().equals(cluster.self()))) {
+            meters.announced();
+            router.accept(ComponentDepartures.of(from.jid(), to, isLate ? 0 : index));
+        }
+    }
+
+    void connectionChanged(String domain) {
+        recent.connectionChanged(domain);
+        changed.put(domain, REPEAT_DELAY_TICKS);
+    }
+
+    /** Every node repeats the departures, because that of the new connection may have started after them. */
+    void repeat(String domain) {
+        ComponentConnectionEntry active = directory.active(domain);
+        if (active != null) {
+            recent.recentFor(domain, ConnectorSessions.isConnector(active)).forEach(router);
+        }
+    }
+
+    /** Called about once a second while this node serves. */
+    void tick() {
+        changed.replaceAll((domain, ticks) -> ticks - 1);
+        changed.keySet().stream()
+                .filter(domain -> changed.remove(domain, 0))
+                .toList()
+                .forEach(this::repeat);
+        recent.tick(domain -> directory.active(domain) != null && !changed.containsKey(domain));
+    }
+}

@@ -1,0 +1,115 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+
+/** A call bridge learns who has left, whichever of its connections had received their presence. */
+final class ComponentDepartureTest extends PictureFixture {
+    private static final Jid CALL = Jid.of("call@cb1.trestle.test/alice");
+    private static final Presence JOIN = presence(Presence.Type.AVAILABLE, CALL, "in the call");
+    private static final Presence LOGOUT = presence(Presence.Type.UNAVAILABLE, null, "gone home");
+
+    private Peer bridge;
+
+    @BeforeEach
+    void connectBridge() throws Exception {
+        bridge = cluster.node(2).component("cb1");
+    }
+
+    private void joinAndSubscribe() throws Exception {
+        send(alice, JOIN);
+        subscribe(bridge, bob);
+        status(bob, "here");
+        assertEquals(Set.of(alice.jid, bob.jid), available(bridge).keySet());
+    }
+
+    @Test
+    void aBridgeOnANewNodeLearnsOfLaterDeparturesOnce() throws Exception {
+        joinAndSubscribe();
+        loseNode(2);
+        bridge = cluster.addNode().component("cb1");
+        alice.breakConnection();
+        loseNode(1);
+        assertEquals(Map.of(), available(bridge));
+        pass(3);
+        assertEquals(2, received(bridge, Presence.Type.UNAVAILABLE).size());
+    }
+
+    @Test
+    void aBridgeLearnsWhoHasLeftWhileItWasAway() throws Exception {
+        joinAndSubscribe();
+        bridge.breakConnection();
+        alice.closeStream();
+        send(bob, LOGOUT);
+        pass(45);
+        bridge = cluster.addNode().component("cb1");
+        pass(3);
+        assertEquals(Map.of(), available(bridge));
+    }
+
+    @Test
+    void aDepartureInABrokenSocketIsRepeatedUnlessItsSenderIsBack() throws Exception {
+        joinAndSubscribe();
+        send(alice, Presence.of(Presence.Type.UNAVAILABLE, null, CALL));
+        bob.closeStream();
+        status(cluster.node(1).client("bob", "b"), "here");
+        bridge.breakConnection();
+        bridge = cluster.node(0).component("cb1");
+        pass(3);
+        assertEquals(Set.of(bob.jid), available(bridge).keySet());
+    }
+
+    @Test
+    void aJoinWaitsUntilTheClusterKnowsOfItAndKeepsItsOrder() throws Exception {
+        cluster.log().stall(cluster.node(0).self());
+        alice.send(JOIN).chat(CALL, "hello");
+        assertEquals(List.of(), received(bridge));
+        cluster.log().release(cluster.node(0).self());
+        bridge.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+        bridge.expectMessage("hello");
+        int entries = cluster.log().size();
+        send(alice, JOIN);
+        assertEquals(entries, cluster.log().size(), "an update of the presence needs no commit");
+    }
+
+    @Test
+    void theTextOfALogoutReachesBridgesAndContactsOnce() throws Exception {
+        subscribe(bob, alice);
+        status(bob, "here");
+        status(alice, "here");
+        send(alice, JOIN);
+        cluster.log().stall(cluster.node(0).self());
+        alice.send(LOGOUT).closeStream();
+        cluster.log().release(cluster.node(0).self());
+        for (Peer peer : List.of(bridge, bob)) {
+            assertEquals(
+                    List.of("gone home"),
+                    received(peer, Presence.Type.UNAVAILABLE).stream()
+                            .map(PictureFixture::statusOf)
+                            .toList());
+        }
+    }
+
+    @Test
+    void aResentLogoutDoesNotUndoALaterJoin() throws Exception {
+        String id = enabled(alice);
+        send(alice, JOIN);
+        pass(2);
+        TestCluster.await(alice.safe());
+        cluster.node(0).barriersBlocked = true;
+        send(alice, LOGOUT);
+        send(alice, JOIN);
+        loseNode(0);
+        alice = resumed(alice, 1, id, received(alice).size(), 1);
+        send(alice, LOGOUT);
+        send(alice, JOIN);
+        assertEquals(List.of("in the call"), List.copyOf(available(bridge).values()));
+    }
+}

@@ -1,0 +1,107 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.feature.groups.Group;
+import org.trestle.feature.groups.GroupStore;
+import org.trestle.protocol.stanza.Presence;
+
+/** A session learns what has happened to its contacts while it had no node. */
+final class MissedContactChangesTest extends PictureFixture {
+    private String id;
+
+    @BeforeEach
+    void goOnline() throws Exception {
+        id = enabled(alice);
+        requestRoster(alice);
+        status(alice, "here");
+        status(bob, "here");
+    }
+
+    private void resumeAlice(boolean onNewNode) throws Exception {
+        cluster.settleAll();
+        alice = resume(alice, id, onNewNode ? cluster.addNode() : cluster.node(2));
+    }
+
+    private Group shareRosters() throws Exception {
+        GroupStore groups = new GroupStore(cluster.node(1));
+        Group group = TestCluster.await(groups.add("Staff", "", true));
+        TestCluster.await(groups.addMembers(group, List.of("alice@trestle.test", "bob@trestle.test")));
+        assertEquals(Set.of(bob.jid.bare()), roster(alice));
+        assertEquals(Map.of(bob.jid, "here"), available(alice));
+        return group;
+    }
+
+    @ParameterizedTest(name = "{0} leaves; on a new node: {1}")
+    @CsvSource({"alice, false", "bob, false", "bob, true"})
+    void aFormerMemberOfAGroupIsRemoved(String leaver, boolean onNewNode) throws Exception {
+        Group group = shareRosters();
+        loseNode(0);
+        TestCluster.await(new GroupStore(cluster.node(1)).removeMembers(group, List.of(leaver + "@trestle.test")));
+        resumeAlice(onNewNode);
+        assertEquals(Set.of(), roster(alice));
+        assertEquals(Map.of(), available(alice));
+    }
+
+    @ParameterizedTest(name = "on a new node: {0}")
+    @ValueSource(booleans = {false, true})
+    void aCancelledSubscriptionEndsThePresenceAndARequestArrives(boolean onNewNode) throws Exception {
+        subscribe(alice, bob);
+        assertEquals(Map.of(bob.jid, "here"), available(alice));
+        loseNode(0);
+        send(bob, Presence.of(Presence.Type.UNSUBSCRIBED, null, alice.jid.bare()));
+        send(cluster.node(1).client("carol", "c"), Presence.of(Presence.Type.SUBSCRIBE, null, alice.jid.bare()));
+        resumeAlice(onNewNode);
+        assertEquals(Map.of(), available(alice));
+        assertEquals(1, received(alice, Presence.Type.SUBSCRIBE).size());
+    }
+
+    @Test
+    void aNewNodeReportsADepartureFromBeforeItsStart() throws Exception {
+        shareRosters();
+        loseNode(0);
+        bob.closeStream();
+        resumeAlice(true);
+        assertEquals(Map.of(), available(alice));
+    }
+
+    @Test
+    void theSenderOfDirectedPresenceIsRememberedThroughTwoMoves() throws Exception {
+        send(bob, presence(Presence.Type.AVAILABLE, alice.jid, "directed"));
+        resumeAlice(false);
+        assertEquals(Map.of(bob.jid, "directed"), available(alice));
+        loseNode(2);
+        alice = resume(alice, id, cluster.node(0));
+        bob.closeStream();
+        assertEquals(Map.of(), available(alice));
+    }
+
+    @Test
+    void aSecondDeviceGetsThePresenceOfOneThatWasMoving() throws Exception {
+        loseNode(0);
+        Peer desk = cluster.node(1).client("alice", "desk");
+        status(desk, "desk");
+        resumeAlice(false);
+        assertEquals(Map.of(alice.jid, "here"), available(desk));
+        assertEquals(Map.of(desk.jid, "desk"), available(alice));
+    }
+
+    @Test
+    void anApprovalCountsOnANodeThatLacksTheRequest() throws Exception {
+        Peer bridge = cluster.node(2).component("cb1");
+        cluster.log().lag(cluster.node(2).self(), true);
+        send(alice, Presence.of(Presence.Type.SUBSCRIBE, null, bridge.jid));
+        bridge.expectPresence(Presence.Type.SUBSCRIBE, alice.jid.bare());
+        send(bridge, Presence.of(Presence.Type.SUBSCRIBED, null, alice.jid.bare()));
+        cluster.log().lag(cluster.node(2).self(), false);
+        assertEquals(1, received(alice, Presence.Type.SUBSCRIBED).size());
+    }
+}
