@@ -17,10 +17,17 @@ public final class ScramClient {
     public static final String CHALLENGE_END = "</challenge>";
 
     private final String first;
+    private final String password;
     private final Map<String, byte[]> salted;
 
     /** @param salted the cache of salted passwords, shared by all exchanges */
     public ScramClient(String user, Map<String, byte[]> salted) {
+        this(user, XmppBenchmarkServer.PASSWORD, salted);
+    }
+
+    /** @param salted a cache that is used only with this password */
+    public ScramClient(String user, String password, Map<String, byte[]> salted) {
+        this.password = password;
         this.first = "n=" + user + ",r=" + Long.toHexString(System.nanoTime()) + user;
         this.salted = salted;
     }
@@ -30,7 +37,7 @@ public final class ScramClient {
                 + "</auth>";
     }
 
-    String initialResponse() {
+    public String initialResponse() {
         return base64("n,," + first);
     }
 
@@ -45,8 +52,7 @@ public final class ScramClient {
         String withoutProof = "c=biws,r=" + field(serverFirst, 'r');
         String message = first + "," + serverFirst + "," + withoutProof;
         try {
-            byte[] key = salted.computeIfAbsent(
-                    field(serverFirst, 's') + "/" + field(serverFirst, 'i'), ScramClient::pbkdf2);
+            byte[] key = salted.computeIfAbsent(field(serverFirst, 's') + "/" + field(serverFirst, 'i'), this::pbkdf2);
             byte[] clientKey = hmac(key, "Client Key");
             byte[] signature = hmac(Digests.sha1().digest(clientKey), message);
             for (int i = 0; i < clientKey.length; i++) {
@@ -59,13 +65,13 @@ public final class ScramClient {
         }
     }
 
-    private static byte[] pbkdf2(String saltAndRounds) {
+    private byte[] pbkdf2(String saltAndRounds) {
         int slash = saltAndRounds.lastIndexOf('/');
         byte[] salt = Base64.getDecoder().decode(saltAndRounds.substring(0, slash));
         int rounds = Integer.parseInt(saltAndRounds.substring(slash + 1));
         try {
             return SecretKeyFactory.getInstance("PBKDF2WithHmacSHA1")
-                    .generateSecret(new PBEKeySpec(XmppBenchmarkServer.PASSWORD.toCharArray(), salt, rounds, 160))
+                    .generateSecret(new PBEKeySpec(password.toCharArray(), salt, rounds, 160))
                     .getEncoded();
         } catch (GeneralSecurityException missing) {
             throw new IllegalStateException(missing);
