@@ -392,13 +392,13 @@ async function endAccess() {
   await open("Users");
   await page.getByRole("searchbox").fill("amina.costa");
   await page.getByRole("link", { name: "Review: amina.costa@trestle.test" }).click();
-  await row("Administrator").waitFor();
+  await page.locator("main").getByText("Administrator", { exact: true }).waitFor();
   await button("End all access").click();
   await dialog.getByLabel("to confirm").fill("amina.costa@trestle.test");
   await check(page, "access-end");
   await dialog.getByRole("button", { name: "End all access" }).click();
   await page.locator("main").getByText("disabled", { exact: true }).waitFor();
-  await row("Administrator").waitFor({ state: "detached" });
+  await page.locator("main").getByText("Administrator", { exact: true }).waitFor({ state: "detached" });
 }
 
 /** Checks what a page shows with axe-core, and restores its size and color scheme. */

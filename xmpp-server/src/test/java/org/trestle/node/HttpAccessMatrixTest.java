@@ -3,6 +3,7 @@ package org.trestle.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
@@ -181,6 +182,13 @@ final class HttpAccessMatrixTest extends RunningNodeFixture {
         assertTrue(afterwards.contains("user del colleague"), afterwards);
         assertTrue(run("user access peer").contains("node-invitation"));
         assertFalse(run("user access user").contains("colleague"));
+
+        run("admin del peer");
+        assertTimeoutPreemptively(Duration.ofMinutes(1), () -> {
+            while (run("user access peer").contains("node-invitation")) {
+                Thread.onSpinWait();
+            }
+        });
     }
 
     private String logIn() throws Exception {

@@ -11,6 +11,7 @@ import static org.trestle.server.HostedSpace.outcome;
 
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,9 @@ import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.PrincipalClass;
 import org.trestle.feature.calls.live.CallAdmission;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.live.RevokedGuestCleaner;
+import org.trestle.feature.calls.live.SpaceCredentialReplacer;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
@@ -412,6 +415,31 @@ final class CallEntranceTest {
             hosted.advance(RevokedGuestCleaner.DELAY.multipliedBy(3));
             assertFalse(isAlive("linked@trestle.test"));
             assertTrue(isAlive("typed@trestle.test"));
+        }
+    }
+
+    @Test
+    void aGuestAccountWhoseSeatWasKeptLastsUntilTheCallEnds() throws Exception {
+        TestCluster.Node node = hosted.node;
+        InstantSource clock = hosted.cluster.timers::now;
+        CallAdmission admission = new CallAdmission(node, node.callBridges, clock, new SecureRandom());
+        try (var unused =
+                new RevokedGuestCleaner(node, node.accounts, hosted.cluster.timers, Runnable::run, node.registry)) {
+            String guest = "linked@trestle.test";
+            await(node.accounts.addGuest(guest, "password", clock.instant().plusSeconds(3600)));
+            await(admission.recordGuest(
+                    guest,
+                    hosted.space,
+                    admission.grant(hosted.space, new JoinCredentials("1000", "", "link-secret"), null)));
+            assertEquals("joined", hosted.person("linked").joinAsGuest());
+            await(new SpaceCredentialReplacer(node, clock, new SecureRandom()).replace(hosted.space.id()));
+            hosted.advance(RevokedGuestCleaner.DELAY.multipliedBy(3));
+            assertTrue(isAlive(guest));
+
+            LiveCallStore calls = new LiveCallStore(node, clock, new SecureRandom());
+            await(calls.end(calls.list().get(0)));
+            hosted.advance(RevokedGuestCleaner.DELAY.multipliedBy(3));
+            assertFalse(isAlive(guest));
         }
     }
 

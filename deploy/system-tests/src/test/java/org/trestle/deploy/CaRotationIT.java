@@ -50,7 +50,8 @@ final class CaRotationIT {
             rotateWithout(witness, node);
             assertTrue(node.command("xmpp", "alarms").contains("\"xmpp cluster remove node3\""));
             node.command("xmpp", "cluster", "remove", "node3");
-            node.command("xmpp", "cluster", "ca", "rotate");
+            assertTrue(node.command("xmpp", "cluster", "secrets", "replace", "--force")
+                    .contains("cluster-ca"));
             awaitAlarm(node, false);
             assertEquals(List.of(), node.logged("fenced|internal error"));
         }
