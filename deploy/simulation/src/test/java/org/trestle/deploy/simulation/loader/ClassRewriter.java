@@ -38,9 +38,10 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
             "java/security/SecureRandom", SUBSTITUTES + "$SeededRandom",
             "java/util/concurrent/ThreadPoolExecutor", SUBSTITUTES + "$Pool");
 
-    private final Set<Patches.Patch> unapplied = new HashSet<>();
+    private final Set<Record> unapplied = new HashSet<>();
     private String type = "";
     private List<Patches.Patch> patches = List.of();
+    private List<CallPatches.Patch> callPatches = List.of();
     private boolean needsHashCode;
 
     private ClassRewriter(ClassWriter writer) {
@@ -61,7 +62,9 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
     public void visit(int version, int access, String name, String signature, String parent, String[] interfaces) {
         type = name;
         patches = Patches.of(name.substring(name.lastIndexOf('/') + 1));
+        callPatches = CallPatches.of(name.substring(name.lastIndexOf('/') + 1));
         unapplied.addAll(patches);
+        unapplied.addAll(callPatches);
         needsHashCode = (access & ACC_INTERFACE) == 0 && parent.equals(OBJECT);
         super.visit(version, access, name, signature, parent, interfaces);
     }
@@ -73,6 +76,11 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
         for (Patches.Patch patch : patches) {
             if (patch.method().equals(name)) {
                 method = new Patcher(method, patch, (access & ACC_STATIC) != 0, descriptor);
+            }
+        }
+        for (CallPatches.Patch patch : callPatches) {
+            if (patch.method().equals(name)) {
+                method = new CallPatcher(method, patch, (access & ACC_STATIC) != 0);
             }
         }
         return method;
@@ -144,6 +152,57 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
                 }
             }
             super.visitInvokeDynamicInsn(name, descriptor, bootstrap, redirected);
+        }
+    }
+
+    /** Passes the result or the last argument of a call through {@link CallPatches}. It must be an object, a long or a boolean. */
+    private final class CallPatcher extends MethodVisitor {
+        private final CallPatches.Patch patch;
+        private final boolean isStatic;
+
+        CallPatcher(MethodVisitor next, CallPatches.Patch patch, boolean isStatic) {
+            super(ASM9, next);
+            this.patch = patch;
+            this.isStatic = isStatic;
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            if (name.equals(patch.callee()) && !patch.isResult()) {
+                Type[] arguments = Type.getArgumentTypes(descriptor);
+                change(arguments[arguments.length - 1]);
+            }
+            super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+            if (name.equals(patch.callee()) && patch.isResult()) {
+                change(Type.getReturnType(descriptor));
+            }
+        }
+
+        private void change(Type value) {
+            unapplied.remove(patch);
+            boolean isPrimitive = value.getSort() < Type.ARRAY;
+            String box = !isPrimitive
+                    ? value.getInternalName()
+                    : value.getSort() == Type.LONG ? "java/lang/Long" : "java/lang/Boolean";
+            if (isPrimitive) {
+                super.visitMethodInsn(INVOKESTATIC, box, "valueOf", "(" + value + ")L" + box + ";", false);
+            }
+            super.visitLdcInsn(CallPatches.number(patch));
+            if (isStatic) {
+                super.visitInsn(ACONST_NULL);
+            } else {
+                super.visitVarInsn(ALOAD, 0);
+            }
+            super.visitMethodInsn(
+                    INVOKESTATIC,
+                    Type.getInternalName(CallPatches.class),
+                    "apply",
+                    "(Ljava/lang/Object;ILjava/lang/Object;)Ljava/lang/Object;",
+                    false);
+            super.visitTypeInsn(CHECKCAST, box);
+            if (isPrimitive) {
+                super.visitMethodInsn(INVOKEVIRTUAL, box, value.getClassName() + "Value", "()" + value, false);
+            }
         }
     }
 

@@ -2,7 +2,7 @@ package org.trestle.deploy.simulation.loader;
 
 import java.util.regex.Pattern;
 
-/** A defect that the simulation can inject into the server, to show that it finds it. {@link Patches} implements them. */
+/** A defect that the simulation can inject into the server, to show that it finds it. {@link Patches} and {@link CallPatches} implement them. */
 public enum Defect {
     /** Reverts dec24989: the sender's node does not reroute the archived messages for an ended session on a lost node. */
     ARCHIVED_MESSAGE_FORGOTTEN("NoLossRule: m\\d+ .* to dave"),
@@ -51,6 +51,32 @@ public enum Defect {
 
     /** Presence and IQ results that were queued for a session's failover are dropped. */
     PRESENCE_AND_RESULTS_DROPPED("NoLossRule: unarchived-(presence|result)"),
+    /** A replica does not record the sequence numbers of its stanzas. */
+    REPLICA_FORGETS_SENDERS("NoDuplicatesRule"),
+    /** A connector omits the placeholder for an answered request, which shifts the numbers of the stanzas that it resends. */
+    CONNECTOR_RENUMBERS("No(Duplicates|Loss)Rule"),
+    /** A connector takes an acknowledgement for that of the stanzas that it has sent after its request too. */
+    CONNECTOR_FORGETS_EARLY("NoLossRule|OrderingRule"),
+    /** A component's stanzas are acknowledged before their commits have finished. */
+    COMPONENT_ACKNOWLEDGED_BEFORE_COMMIT("NoLossRule"),
+    /** Later stanzas go to a component's new connection while earlier ones are unconfirmed on the old one. */
+    QUEUE_SWITCHES_EARLY("NoLossRule|OrderingRule|timed out"),
+    /** A sender is acknowledged while its stanza waits for a component on the sender's node only. */
+    QUEUE_ACKNOWLEDGES_WAITING("NoLossRule|OrderingRule"),
+    /** Senders do not wait for the stanzas that a session's previous node forwards. */
+    MOVE_NOT_SETTLED("OrderingRule"),
+    /** Contacts never see a session end. */
+    PRESENCE_NEVER_ENDS(".*PictureRule.* has presence"),
+    /** A session misses the changes of presence that were made while it moved. */
+    PRESENCE_NOT_REPLAYED(".*PictureRule.* has presence"),
+    /** A session that moves forgets to whom it has sent directed presence, so they do not see it become unavailable. */
+    MOVE_FORGETS_DIRECTED_PRESENCE(".*PictureRule"),
+    /** The standby lacks the presence that waits for an inactive client. */
+    DEFERRED_PRESENCE_NOT_REPLICATED(".*PictureRule"),
+    /** Only the node that has delivered a session's presence to a component announces the end of that session. */
+    DEPARTURES_NOT_DERIVED(".*PictureRule.*(bridge|connector) "),
+    /** A session keeps the contacts that were removed while it moved. */
+    REMOVED_CONTACTS_FORGOTTEN(".*PictureRule"),
     /** A node dates its records by its machine's clock. */
     OWN_CLOCK_BELIEVED("StoredDateRule");
 

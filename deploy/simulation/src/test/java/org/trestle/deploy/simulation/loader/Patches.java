@@ -1,8 +1,8 @@
 package org.trestle.deploy.simulation.loader;
 
-import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -98,6 +98,15 @@ public final class Patches {
                     Patches::wasSent,
                     entry -> true,
                     null),
+            defect(Defect.COMPONENT_ACKNOWLEDGED_BEFORE_COMMIT, "ComponentStanzaAckCounter", "deferAckUntil", NOTHING),
+            defect(Defect.MOVE_NOT_SETTLED, "UnsettledMoves", "add", NOTHING),
+            defect(Defect.DEFERRED_PRESENCE_NOT_REPLICATED, "ReplicaWriter", "presenceDeferred", NOTHING),
+            defect(
+                    Defect.DEPARTURES_NOT_DERIVED,
+                    "ComponentDepartureAnnouncer",
+                    "recipientsOf",
+                    session -> new HashSet<>()),
+            defect(Defect.REMOVED_CONTACTS_FORGOTTEN, "RecentContactChanges", "of", account -> List.of()),
             defect(Defect.OWN_CLOCK_BELIEVED, "ClusterClock", "recordTime", none -> Substitutes.now()),
             defect(Defect.NO_CONNECTOR_FILTER, "ReceivedOriginSet", "add", origin -> true),
             defect(Defect.ROOM_STANZAS_NOT_RESENT, "ConnectorSessions", "catchUp", NOTHING),
@@ -123,13 +132,7 @@ public final class Patches {
     }
 
     private static boolean wasSent(Object queueEntry) {
-        try {
-            Field field = queueEntry.getClass().getDeclaredField("wasSent");
-            field.setAccessible(true);
-            return field.getBoolean(queueEntry);
-        } catch (ReflectiveOperationException changed) {
-            throw new AssertionError("the field that this patch reads is gone; update Patches", changed);
-        }
+        return (boolean) CallPatches.field(queueEntry, "wasSent");
     }
 
     private static boolean isPresenceOrResult(Object envelope) {
@@ -162,10 +165,12 @@ public final class Patches {
 
     public static boolean isActive(int number, Object argument) {
         Defect defect = ALL.get(number).defect;
-        return defect == null
-                || ((defectsEnabled || defect.affectsStartup())
-                        && defect.name().equals(World.current().defect())
-                        && ALL.get(number).applies.test(argument));
+        return defect == null || (isInjected(defect) && ALL.get(number).applies.test(argument));
+    }
+
+    static boolean isInjected(Defect defect) {
+        return (defectsEnabled || defect.affectsStartup())
+                && defect.name().equals(World.current().defect());
     }
 
     public static @Nullable Object run(int number, Object argument) {

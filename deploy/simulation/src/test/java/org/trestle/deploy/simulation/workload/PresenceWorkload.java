@@ -92,6 +92,7 @@ final class PresenceWorkload {
                 subscribe(component, account);
             }
         }
+        visitors.forEach(visitor -> visitor.send(directedPresenceTo(world.any(regulars)), null));
         if (component != null) {
             visitors.forEach(this::changeCall);
         }
@@ -105,6 +106,17 @@ final class PresenceWorkload {
         }
         if (sleeper != null) {
             sleeper.setActive(false);
+        }
+    }
+
+    /** Lets some visitors leave after the faults, which shows whether the cluster still knows who has their presence. */
+    void dismissVisitors() {
+        for (Client visitor : visitors) {
+            if (visitor.online && world.chance(30)) {
+                visitor.send(UNAVAILABLE, null);
+            } else if (visitor.online && world.chance(30)) {
+                visitor.quit("</stream:stream>");
+            }
         }
     }
 

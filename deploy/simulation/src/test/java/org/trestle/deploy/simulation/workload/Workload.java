@@ -366,6 +366,7 @@ public final class Workload {
 
     public void stopSending() {
         sending = false;
+        presence.dismissVisitors();
         clients.forEach(client -> client.delayReconnection(0));
     }
 
