@@ -32,6 +32,7 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.store.Store;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.route.presence.PresenceBroadcaster;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
@@ -122,6 +123,12 @@ public final class SimulatedServer {
 
     public XmppServer server() {
         return server;
+    }
+
+    public void tickPresence(long times) {
+        for (long i = 0; i < times; i++) {
+            ((PresenceBroadcaster) server.core().router().broadcasts()).tick();
+        }
     }
 
     public void acceptClient(Channel channel) {

@@ -138,10 +138,13 @@ final class Scenario {
                 "all queues and budgets are empty",
                 () -> leftoversExceptPresence().isEmpty(),
                 this::leftoversExceptPresence);
-        if (!leftovers().isEmpty()) {
-            world.timers().advance(DEPARTURE_RETENTION);
-            await("the departures have expired", () -> leftovers().isEmpty(), this::leftovers);
-        }
+        await(
+                "the departures have expired",
+                () -> {
+                    allNodes.forEach(node -> node.agePresence(DEPARTURE_RETENTION));
+                    return leftovers().isEmpty();
+                },
+                this::leftovers);
     }
 
     private Workload.Bridge chooseBridge() {

@@ -292,6 +292,11 @@ public final class SimNode {
                 || status.join().links().stream().anyMatch(link -> link.queuedStanzas() > 0);
     }
 
+    /** Lets time pass for the node's record of presence alone, which costs far less than simulating an idle cluster. */
+    public void agePresence(Duration time) {
+        host.loops().get(0).execute(() -> server.tickPresence(time.toSeconds()));
+    }
+
     /** Returns the use of each budget that is not empty. */
     public Map<String, Long> usedBudgets() {
         Map<String, Long> used = new TreeMap<>();

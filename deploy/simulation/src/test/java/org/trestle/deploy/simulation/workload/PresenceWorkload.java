@@ -92,7 +92,10 @@ final class PresenceWorkload {
                 subscribe(component, account);
             }
         }
-        visitors.forEach(visitor -> visitor.send(directedPresenceTo(world.any(regulars)), null));
+        for (Client visitor : visitors) {
+            visitor.send(directedPresenceTo(world.any(regulars)), null);
+            visitor.setActive(world.chance(50));
+        }
         if (component != null) {
             visitors.forEach(this::changeCall);
         }
@@ -122,6 +125,15 @@ final class PresenceWorkload {
 
     /** Makes one random change. */
     void change() {
+        // The stanzas for an absent component wait on their senders' nodes, and must survive the senders' moves.
+        if (component != null && !component.isConnected() && world.chance(40)) {
+            Client sender = world.any(regulars);
+            world.after(50, 900, () -> {
+                if (sender.online && !component.isConnected()) {
+                    sender.disconnect("broken", true);
+                }
+            });
+        }
         world.any(changes).run();
     }
 
