@@ -67,6 +67,16 @@ final class ComponentDepartureTest extends PictureFixture {
     }
 
     @Test
+    void aDepartureThatAnotherNodeRepeatsTooEarlyIsNotLost() throws Exception {
+        send(alice, JOIN);
+        cluster.log().lag(cluster.node(2).self(), true);
+        alice.closeStream();
+        pass(3);
+        cluster.log().lag(cluster.node(2).self(), false);
+        assertEquals(Map.of(), available(bridge));
+    }
+
+    @Test
     void aJoinWaitsUntilTheClusterKnowsOfItAndKeepsItsOrder() throws Exception {
         cluster.log().stall(cluster.node(0).self());
         alice.send(JOIN).chat(CALL, "hello");

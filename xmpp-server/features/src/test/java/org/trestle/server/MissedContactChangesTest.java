@@ -12,7 +12,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.feature.groups.Group;
 import org.trestle.feature.groups.GroupStore;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
 
 /** A session learns what has happened to its contacts while it had no node. */
 final class MissedContactChangesTest extends PictureFixture {
@@ -82,6 +85,45 @@ final class MissedContactChangesTest extends PictureFixture {
         alice = resume(alice, id, cluster.node(0));
         bob.closeStream();
         assertEquals(Map.of(), available(alice));
+    }
+
+    @Test
+    void aBlockedContactIsOfflineUntilItIsUnblocked() throws Exception {
+        shareRosters();
+        changeBlockList("block");
+        status(bob, "changed");
+        assertEquals(Map.of(), available(alice));
+        changeBlockList("unblock");
+        assertEquals(Map.of(bob.jid, "changed"), available(alice));
+    }
+
+    private void changeBlockList(String verb) throws Exception {
+        Element item = Element.of("item", "urn:xmpp:blocking")
+                .attribute("jid", "bob@trestle.test")
+                .build();
+        send(
+                alice,
+                Iq.of(
+                        Iq.Type.SET,
+                        null,
+                        null,
+                        verb,
+                        Element.of(verb, item.namespace()).child(item).build()));
+    }
+
+    @Test
+    void reroutedPresenceOfAnotherServersUserStaysInEffect() throws Exception {
+        Jid rita = Jid.of("rita@remote.test/r");
+        cluster.loop()
+                .execute(() -> cluster.node(1)
+                        .core
+                        .router()
+                        .route(
+                                presence(Presence.Type.AVAILABLE, alice.jid, "abroad")
+                                        .withFrom(rita),
+                                null));
+        pass(2);
+        assertEquals(Map.of(rita, "abroad"), available(alice));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session;
 
+import java.util.function.Predicate;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
@@ -35,4 +36,7 @@ public interface PresenceBroadcasts {
 
     /** Sends an available session unavailable presence for an account that is no longer its contact. */
     void contactRemoved(ClientSession session, BareJid contact);
+
+    /** Shows a session the affected local contacts as unavailable if its account blocks them now, and otherwise as they are. */
+    void blockListChanged(ClientSession session, Predicate<Jid> isAffected);
 }

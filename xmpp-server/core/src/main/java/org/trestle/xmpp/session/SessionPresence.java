@@ -331,6 +331,11 @@ public final class SessionPresence {
         session.sessionContext().broadcasts().contactRemoved(session, contact);
     }
 
+    /** See {@link PresenceBroadcasts#blockListChanged}. */
+    public void blockListChanged(Predicate<Jid> isAffected) {
+        session.sessionContext().broadcasts().blockListChanged(session, isAffected);
+    }
+
     /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). Guests, anonymous users and services get none. */
     private void sendMessageOfTheDay() {
         String text = sessions.messageOfTheDay();

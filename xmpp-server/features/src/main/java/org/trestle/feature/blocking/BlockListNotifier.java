@@ -20,7 +20,8 @@ import org.trestle.xmpp.session.UserSession;
 
 /**
  * Applies a change of a block list to the sessions on this node. It pushes the change to sessions that have requested
- * the list, sends unavailable presence to newly blocked JIDs, and sends current presence to unblocked ones.
+ * the list, sends unavailable presence to newly blocked JIDs, and sends current presence to unblocked ones. The
+ * session gets the same from its local contacts among them.
  */
 final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row> {
     /** Whether the client has requested its block list, and therefore gets pushes (XEP-0191 3.3). */
@@ -59,6 +60,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
             sessions(account, session -> {
                 push(session, push);
                 withdrawPresence(session, now, blocked);
+                session.presenceState().blockListChanged(jid -> now.blocks(jid) && !old.blocks(jid));
             });
         }
         if (!unblocked.isEmpty()) {
@@ -67,6 +69,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
             sessions(account, session -> {
                 push(session, push);
                 unblocked.forEach(jid -> resendPresence(session, jid));
+                session.presenceState().blockListChanged(jid -> old.blocks(jid) && !now.blocks(jid));
             });
         }
     }
@@ -113,6 +116,16 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
         Presence presence = session.presence();
         if (presence != null && isSubscriber(session, unblocked)) {
             context.router().route(presence.withTo(unblocked), null);
+        }
+        if (presence != null && unblocked.local() == null) {
+            context.presence().get().localSubscribers(session.address().bareJid()).stream()
+                    .filter(subscriber -> unblocked.equals(Jid.of(subscriber.domain())))
+                    .forEach(subscriber -> context.router().route(presence.withTo(subscriber), null));
+        }
+        if (presence != null
+                && !services.domains().test(unblocked.domain())
+                && context.presence().get().isInRoster(session.address().bareJid(), unblocked)) {
+            context.router().route(Presence.of(Presence.Type.PROBE, session.address(), unblocked.bare()), session);
         }
     }
 

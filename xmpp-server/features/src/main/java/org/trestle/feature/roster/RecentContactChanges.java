@@ -43,6 +43,10 @@ final class RecentContactChanges {
     private final Object lock = new Object();
     private Generation current = new Generation();
     private Generation previous = new Generation();
+
+    /** For this many more seconds, changes are missing because a generation has ended early. */
+    private int incompleteSeconds;
+
     private boolean isTicking;
     private volatile boolean closed;
 
@@ -84,6 +88,16 @@ final class RecentContactChanges {
         }
     }
 
+    /** Returns whether {@link #of} may lack changes because of the limits. */
+    boolean isIncomplete(BareJid account) {
+        synchronized (lock) {
+            return incompleteSeconds > 0
+                    || Stream.of(previous, current)
+                            .anyMatch(each ->
+                                    each.stored.getOrDefault(account, Set.of()).size() >= MAX_CHANGES_PER_ACCOUNT);
+        }
+    }
+
     List<ContactChange> of(BareJid account) {
         Set<ContactChange> all = new LinkedHashSet<>();
         synchronized (lock) {
@@ -106,6 +120,7 @@ final class RecentContactChanges {
     private void grow(long bytes) {
         current.bytes += bytes;
         if (current.bytes > MAX_GENERATION_BYTES) {
+            incompleteSeconds = previous.bytes > 0 ? GENERATION_SECONDS : incompleteSeconds;
             nextGeneration();
         }
         if (!isTicking) {
@@ -122,6 +137,9 @@ final class RecentContactChanges {
     private void tick() {
         boolean counts = serving.getAsBoolean();
         synchronized (lock) {
+            if (counts && incompleteSeconds > 0) {
+                incompleteSeconds--;
+            }
             if (counts && ++current.seconds >= GENERATION_SECONDS) {
                 nextGeneration();
             }

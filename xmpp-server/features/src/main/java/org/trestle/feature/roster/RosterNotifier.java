@@ -28,6 +28,7 @@ import org.trestle.xmpp.session.ContactChange;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.session.UserSession;
+import org.trestle.xmpp.stream.StreamError;
 
 /**
  * Notifies the clients on this node of each change to their rosters, in log order. A client receives any subscription
@@ -55,6 +56,9 @@ final class RosterNotifier {
             List<Jid> lost,
             List<ContactChange> changes,
             List<Jid> watched) {}
+
+    private static final StreamError CHANGES_FORGOTTEN = StreamError.of(
+            StreamError.Condition.RESET, "too many contacts have changed while this session moved; log in again");
 
     private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
@@ -139,6 +143,12 @@ final class RosterNotifier {
         SharedContacts shared = rosters.sharedOf(account);
         boolean isInterested = RosterVersions.isInterested(session);
         boolean mayBeOutdated = !isInterested || RosterVersions.advance(session, now.version());
+        if (isInterested
+                && (mayBeOutdated || !RosterVersions.shared(session).equals(shared.version()))
+                && recent.isIncomplete(account)) {
+            session.runLater(() -> session.close(CHANGES_FORGOTTEN));
+            return;
+        }
         if (isInterested && mayBeOutdated) {
             push(session, difference(Roster.EMPTY, now, shared));
         }

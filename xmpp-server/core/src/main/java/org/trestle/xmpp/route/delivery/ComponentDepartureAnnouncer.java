@@ -6,6 +6,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -24,6 +26,8 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * account's roster, so they do not depend on the connection or the node that has delivered its presence. Thread-safe.
  */
 final class ComponentDepartureAnnouncer {
+    private static final Logger LOG = LoggerFactory.getLogger(ComponentDepartureAnnouncer.class);
+
     /** A new connection first gets the stanzas that have waited for it, because a departure should not overtake them. */
     private static final int REPEAT_DELAY_TICKS = 2;
 
@@ -104,6 +108,11 @@ final class ComponentDepartureAnnouncer {
         ComponentConnectionEntry active = directory.active(domain);
         if (active != null) {
             recent.recentFor(domain, ConnectorSessions.isConnector(active)).forEach(router);
+            if (recent.takeOverflow(domain)) {
+                LOG.warn(
+                        "component={} has reconnected after more departures than a node keeps, and may still show users who have left; restart it if it does",
+                        domain);
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.route.delivery;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,9 @@ final class ComponentDepartures {
 
     /** The departures by sender and recipient. The map guards all state. */
     private final Map<Jid, Map<Jid, Departure>> recent = new LinkedHashMap<>();
+
+    /** The components whose departures were forgotten early, with the seconds since that last happened. */
+    private final Map<String, Integer> incomplete = new HashMap<>();
 
     private long bytes;
 
@@ -140,6 +144,15 @@ final class ComponentDepartures {
                 return hasExpired;
             }));
             recent.values().removeIf(Map::isEmpty);
+            incomplete.replaceAll((domain, seconds) -> isConnected.test(domain) ? seconds + 1 : seconds);
+            incomplete.values().removeIf(seconds -> seconds > RETENTION_SECONDS);
+        }
+    }
+
+    /** Returns whether {@link #recentFor} lacks departures because of the limits. It does so once for each overflow. */
+    boolean takeOverflow(String domain) {
+        synchronized (recent) {
+            return incomplete.remove(domain) != null;
         }
     }
 
@@ -169,6 +182,7 @@ final class ComponentDepartures {
         recent.computeIfPresent(sender, (from, byRecipient) -> {
             Jid to = byRecipient.keySet().iterator().next();
             byRecipient.remove(to);
+            incomplete.put(to.domain(), 0);
             bytes -= footprint(from, to);
             return byRecipient.isEmpty() ? null : byRecipient;
         });

@@ -2,6 +2,8 @@ package org.trestle.xmpp.route.delivery;
 
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -73,7 +75,10 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final RouteMeters meters;
     private final DeliveredPresenceIndex ledger;
     private final Predicate<String> isRemote;
-    private final Set<PresenceSenderIdentity> unverified = ConcurrentHashMap.newKeySet();
+
+    /** The tracked senders that the directory did not list, by their addresses. */
+    private final Map<Jid, Set<PresenceSenderIdentity>> unverified = new ConcurrentHashMap<>();
+
     private final ComponentDepartures departures = new ComponentDepartures();
     private final AwaitedConnectors awaited = new AwaitedConnectors();
     private final BooleanSupplier serving;
@@ -228,13 +233,11 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         }
     }
 
-    /**
-     * Returns whether the sender is a user of another server. Both its domain and its priority are checked, because the
-     * domain of a component that has just been removed also looks remote. Unlike components, remote users have the
-     * anonymous priority. A rerouted stanza has lost its priority.
-     */
+    /** Returns whether the sender is a user of another server. The domain of a component that has just been removed looks remote too. */
     private boolean isFromRemoteUser(Jid from, Envelope envelope) {
-        return (envelope.source() == null || envelope.priority() == Priority.ANONYMOUS) && isRemote.test(from.domain());
+        boolean isFromComponent = envelope.priority() != Priority.ANONYMOUS
+                && (envelope.source() instanceof Endpoint || isComponent(envelope.session()));
+        return !isFromComponent && isRemote.test(from.domain());
     }
 
     /**
@@ -249,7 +252,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             return true;
         }
         if (ComponentDepartures.isDeparture(envelope)) {
-            return !isAvailableAgain(from, watcher(endpoint, to)) && departures.onUnavailable(from, to, endpoint.id());
+            return departures.onUnavailable(from, to, endpoint.id());
         }
         PresenceSenderIdentity sender = senderOf(from, envelope);
         boolean wasTracked = untrack(sender, to, endpoint);
@@ -266,6 +269,17 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             probeSuccessor(from, watcher(endpoint, to).to());
         }
         return isNeeded;
+    }
+
+    /**
+     * Returns whether a stanza is the departure of an address that this node knows as available. Its sequence number must not be
+     * recorded: if this node lags behind the log, it will send the same departure itself.
+     */
+    boolean isPrematureOrObsolete(Envelope envelope, Endpoint endpoint) {
+        Jid from = envelope.stanza().from();
+        return ComponentDepartures.isDeparture(envelope)
+                && from != null
+                && isAvailableAgain(from, watcher(endpoint, envelope.recipient()));
     }
 
     private boolean untrack(PresenceSenderIdentity sender, Jid to, Endpoint endpoint) {
@@ -323,8 +337,12 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (!exists(from)) {
             // The sender is not in the directory. Either it has already ended, or this node is behind in the log; a
             // check after catching up with the log decides which.
-            unverified.add(from);
-            verifySenders();
+            unverified.compute(from.jid(), (address, known) -> {
+                Set<PresenceSenderIdentity> all = known == null ? ConcurrentHashMap.newKeySet(1) : known;
+                all.add(from);
+                return all;
+            });
+            verify(List.of(from));
         }
         return true;
     }
@@ -353,7 +371,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
 
     /** Performs the periodic work. Called about once a second. */
     public void tick() {
-        verifySenders();
+        verify(unverified.values().stream().flatMap(Set::stream).toList());
         if (serving.getAsBoolean()) {
             announcer.tick();
             awaited.tick().stream()
@@ -373,14 +391,15 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
      * that was missing from the directory at that time counts as ended only if it is still missing once this node has
      * caught up with the Raft log. Without a quorum, the check is postponed.
      */
-    private void verifySenders() {
-        if (unverified.isEmpty()) {
+    private void verify(List<PresenceSenderIdentity> senders) {
+        if (senders.isEmpty()) {
             return;
         }
-        Set<PresenceSenderIdentity> now = Set.copyOf(unverified);
         tables.barrier().thenRun(() -> {
-            for (PresenceSenderIdentity from : now) {
-                if (unverified.remove(from) && !exists(from)) {
+            for (PresenceSenderIdentity from : senders) {
+                unverified.computeIfPresent(
+                        from.jid(), (address, all) -> all.remove(from) && all.isEmpty() ? null : all);
+                if (!exists(from)) {
                     onSenderEnded(from, true, session -> false);
                 }
             }
@@ -562,7 +581,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private boolean hasPresenceOfSuccessor(Jid from, DeliveredPresenceIndex.Watcher watcher) {
         Binding now = binding(from);
         return (now != null && ledger.contains(new PresenceSenderIdentity(from, now.session()), watcher))
-                || unverified.stream().anyMatch(each -> each.jid().equals(from) && ledger.contains(each, watcher));
+                || unverified.getOrDefault(from, Set.of()).stream().anyMatch(each -> ledger.contains(each, watcher));
     }
 
     public boolean hasPresenceOf(String audience, Jid from) {

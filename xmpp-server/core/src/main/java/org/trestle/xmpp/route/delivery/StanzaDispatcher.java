@@ -219,6 +219,10 @@ public final class StanzaDispatcher {
     }
 
     private void deliver(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        if (presenceTracker.isPrematureOrObsolete(envelope, endpoint)) {
+            skipped(endpoint, envelope);
+            return;
+        }
         // This comes first, so that a duplicate is not refused, and the duplicate of a refused stanza is not delivered.
         Arrival arrival = envelope.sequenceNumber() == 0
                 ? Arrival.IN_ORDER

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -116,6 +117,10 @@ public final class PresenceBroadcaster
     private final Map<String, Long> withdrawn = new HashMap<>();
 
     private long flushedDepartures;
+
+    /** Until this tick, a session that moves here may lack departures that the full cache has forgotten. */
+    private long incompleteUntil;
+
     private long ticks;
 
     /**
@@ -442,15 +447,19 @@ public final class PresenceBroadcaster
         }
         PresenceWatcher watcher = new PresenceWatcher(session, cache, this);
         long now;
+        boolean lacksDepartures;
         Move move;
         synchronized (lock) {
+            lacksDepartures = hasMoved && ticks < incompleteUntil;
             List<PresenceWatcher> all = new ArrayList<>(watchersOf(session));
             all.add(watcher);
             watchers.put(session.address().bareJid(), List.copyOf(all));
             now = cache.sequence();
             move = moves.get(session.id());
         }
-        if (isEnabled()) {
+        if (lacksDepartures) {
+            watcher.startOver(now);
+        } else if (isEnabled()) {
             long after = !hasMoved || move == null || session.get(PresenceWatcher.BEHIND) ? 0 : move.replayAfter;
             watcher.start(after, hasMoved ? after : now, now);
         }
@@ -522,6 +531,25 @@ public final class PresenceBroadcaster
                 .filter(SessionAvailabilityCodec::isAvailable)
                 .forEach(each -> sessions.put(contact.withResource(each.resource()), each.session()));
         sessions.forEach((jid, id) -> sendEnd(session, jid, id));
+    }
+
+    @Override
+    public void blockListChanged(ClientSession session, Predicate<Jid> isAffected) {
+        FullJid self = session.address();
+        for (BareJid contact : watcherOf(session) == null ? List.<BareJid>of() : publishers(self.bareJid())) {
+            for (PresenceChange each : cache.of(contact)) {
+                if (!isAffected.test(each.jid())
+                        || blocks.test(each.jid(), self)
+                        || !isSubscriber(contact, self.bareJid())) {
+                    continue;
+                }
+                if (blocks.test(self, each.jid())) {
+                    session.pacedOutput().send(Presence.of(Presence.Type.UNAVAILABLE, each.jid(), self));
+                } else if (each.isAvailable()) {
+                    send(session, each, false);
+                }
+            }
+        }
     }
 
     private void sendEnd(ClientSession recipient, FullJid contact, String contactSession) {
@@ -665,6 +693,7 @@ public final class PresenceBroadcaster
         List<PresenceChange> overdue = cache.departures(flushedDepartures, due);
         flushedDepartures = Math.max(flushedDepartures, due);
         if (!overdue.isEmpty()) {
+            incompleteUntil = isFull ? ticks + 2 * REPLAY_TICKS : incompleteUntil;
             watchers.values().stream()
                     .flatMap(List::stream)
                     .filter(PresenceWatcher::isBehind)

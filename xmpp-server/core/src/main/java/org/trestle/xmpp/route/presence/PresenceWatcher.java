@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PacedOutput;
 import org.trestle.xmpp.session.SessionAttribute;
@@ -56,6 +57,7 @@ final class PresenceWatcher implements PacedOutput.Source {
     private volatile boolean behind;
     private boolean needsNextPass;
     private boolean checksForMissing;
+    private boolean resetsContacts;
     private boolean hasLostContact;
     private boolean stopped;
 
@@ -78,6 +80,12 @@ final class PresenceWatcher implements PacedOutput.Source {
     void start(long presenceAfter, long departuresAfter, long upTo) {
         checksForMissing = true;
         fallBehind(presenceAfter, departuresAfter, upTo);
+    }
+
+    /** Reports each contact as unavailable before sending its presence, because the client's departures are not known. */
+    void startOver(long upTo) {
+        resetsContacts = true;
+        start(0, 0, upTo);
     }
 
     /** From now on, a change may have been queued for a subscription that has ended. */
@@ -163,6 +171,10 @@ final class PresenceWatcher implements PacedOutput.Source {
     }
 
     private void visit(BareJid contact) {
+        if (resetsContacts && checksForMissing) {
+            session.pacedOutput().send(Presence.of(Presence.Type.UNAVAILABLE, contact, session.address()));
+            sentEarly = Map.of();
+        }
         for (PresenceChange change : cache.of(contact)) {
             if (change.sequence() <= coveredUpTo) {
                 sendIfMissed(change);
