@@ -55,8 +55,8 @@ public record PasswordStore(Credentials users, Credentials operators, ExternalPa
     }
 
     @Override
-    public boolean hasGeneratedPasswords(String account) {
-        return of(account).hasGeneratedPasswords(account);
+    public boolean hasGeneratedPassword(String account) {
+        return of(account).hasGeneratedPassword(account);
     }
 
     @Override

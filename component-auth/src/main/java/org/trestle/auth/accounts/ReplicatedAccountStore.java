@@ -353,9 +353,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     @Override
-    public boolean hasGeneratedPasswords(String jid) {
-        return !isExternal(jid)
-                && (identityLinks.isLinked(jid) || (GuestUsernames.isGenerated(jid) && isTemporary(jid)));
+    public boolean hasGeneratedPassword(String jid) {
+        return !isExternal(jid) && GuestUsernames.isGenerated(jid) && isTemporary(jid);
     }
 
     @Override

@@ -11,7 +11,7 @@ import org.trestle.auth.attempts.LoginRefusal;
 /** Looks up the SCRAM keys of accounts. */
 @FunctionalInterface
 public interface Credentials {
-    /** No {@linkplain #hasGeneratedPasswords generated password} is shorter. */
+    /** No {@linkplain #hasGeneratedPassword generated password} or device password is shorter. */
     int MIN_GENERATED_PASSWORD_CHARS = 20;
 
     /**
@@ -87,8 +87,8 @@ public interface Credentials {
         return List.of();
     }
 
-    /** Returns whether the server has chosen all passwords of the account at random, so that they cannot be guessed. */
-    default boolean hasGeneratedPasswords(String jid) {
+    /** Returns whether the server has chosen the account's own password at random, so that it cannot be guessed. */
+    default boolean hasGeneratedPassword(String jid) {
         return false;
     }
 

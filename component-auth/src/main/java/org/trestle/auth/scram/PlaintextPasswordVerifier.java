@@ -74,9 +74,25 @@ public final class PlaintextPasswordVerifier {
         });
     }
 
-    /** Like {@link #check}, but treats an account as nonexistent unless it has {@linkplain Credentials#hasGeneratedPasswords generated passwords}. */
+    /** Like {@link #check}, but accepts only a device password or a {@linkplain Credentials#hasGeneratedPassword generated one}. */
     public CompletionStage<PasswordVerdict> checkGenerated(String jid, String password) {
-        return credentials.hasGeneratedPasswords(jid) ? check(jid, password) : refuse(decoys.keys(jid), password);
+        List<DevicePassword> devices;
+        try {
+            if (credentials.hasGeneratedPassword(jid)) {
+                return check(jid, password);
+            }
+            ScramKeys own = credentials.isExternal(jid) ? null : credentials.keys(jid);
+            devices = own == null ? List.of() : credentials.devicePasswords(jid, own);
+        } catch (IllegalStateException unreadable) {
+            return CompletableFuture.failedFuture(unreadable);
+        }
+        if (devices.isEmpty()) {
+            return refuse(decoys.keys(jid), password);
+        }
+        return derivation
+                .find(devices, password)
+                .thenApply(found -> found.map(device -> PasswordVerdict.accepted(device.version()))
+                        .orElse(PasswordVerdict.refused(LoginRefusal.WRONG_PASSWORD)));
     }
 
     private CompletionStage<PasswordVerdict> refuse(ScramKeys decoy, String password) {

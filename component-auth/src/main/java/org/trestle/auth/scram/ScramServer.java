@@ -88,11 +88,16 @@ public final class ScramServer {
     }
 
     /**
-     * Like {@link #last}, but returns null unless the account has {@linkplain Credentials#hasGeneratedPasswords generated
-     * passwords}. Another account's proof is not checked, so that not even the timing reveals whether it is correct.
+     * Like {@link #last}, but accepts only a device password or a {@linkplain Credentials#hasGeneratedPassword generated
+     * one}. The proof is not checked against a chosen password, so that not even the timing reveals whether it is correct.
      */
-    public @Nullable ScramReply lastIfGenerated(byte[] message) {
-        return credentials.hasGeneratedPasswords(username + "@" + parameters.domain()) ? last(message) : null;
+    public ScramReply lastIfGenerated(byte[] message) {
+        String jid = username + "@" + parameters.domain();
+        if (!credentials.hasGeneratedPassword(jid)) {
+            key = decoys.key(parameters.hash(), jid);
+            otherKey = key;
+        }
+        return last(message);
     }
 
     /** Handles the client-final-message. */

@@ -3,6 +3,7 @@ package org.trestle.auth.sasl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -27,6 +29,7 @@ import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.ScramHash;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 
 /** Both sides of the default limits at one address: those who know their password log in, and guessing stays slow. */
@@ -131,6 +134,22 @@ final class OfficeLoginsTest extends MechanismsHarness {
         assertEquals(
                 LIMITED, condition(logIn(mechanism, "visitor", GENERATED)), "an operator has chosen this password");
         assertEquals(LIMITED, condition(logIn(mechanism, "a=b+c", "other")));
+    }
+
+    /** No command gives a linked account a chosen password, so this test writes the row itself. */
+    @ParameterizedTest
+    @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256"})
+    void aChosenPasswordOfALinkedAccountWouldNotPassTheLimit(String mechanism) throws Exception {
+        String chosen = "a long password that a person has chosen";
+        done(staff.add("carol@trestle.test", chosen, false));
+        done(staff.linked().create("bob@trestle.test", new IdentityLink("https://id.example", "bob")));
+        assertThrows(ExecutionException.class, () -> done(staff.passwd("bob@trestle.test", chosen)));
+        byte[] row = Objects.requireNonNull(tables.get("users", "carol@trestle.test"))
+                .value();
+        done(tables.commit(Change.of().put("users", "bob@trestle.test", row).build()));
+        success(logIn(mechanism, "bob", chosen));
+        assertEquals(50, guessesAtManyAccounts(mechanism));
+        assertEquals(LIMITED, condition(logIn(mechanism, "bob", chosen)));
     }
 
     /** Tries one password at one account after another, and returns how often it was checked. */
