@@ -95,11 +95,9 @@ public final class DeletedAccountTombstones {
                     if (!(FailureCauses.cause(failure) instanceof StateFullException)) {
                         return CompletableFuture.failedFuture(failure);
                     }
-                    // The replicated state has no room for the tombstones, but the deletion must still succeed. Commit
-                    // it
-                    // without them, and delete the TRACKED marker to record that tombstones are missing. All rooms will
-                    // then be
-                    // searched for rights that deleted accounts have left behind.
+                    // The replicated state has no room for the tombstones, but the deletion must still succeed.
+                    // Commit it without them, and delete the TRACKED marker to record that tombstones are missing.
+                    // All rooms will then be searched for rights that deleted accounts have left behind.
                     List<Change.Op> untracked = new ArrayList<>(deletion.ops());
                     untracked.add(new Change.Op(MIGRATIONS, TRACKED, new byte[0], true, Change.ANY));
                     return tables.commit(new Change(untracked).withPreconditions(deletion.preconditions()));

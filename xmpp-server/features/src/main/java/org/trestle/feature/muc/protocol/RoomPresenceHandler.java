@@ -315,8 +315,8 @@ public final class RoomPresenceHandler {
         if (gone == null) {
             return null;
         }
-        // A change of the room that concerns this occupant also writes the occupant's row. No other may delay a
-        // departure.
+        // A change of the room that concerns this occupant also writes the occupant's row.
+        // No other change may delay a departure.
         Room room = live.untrackedRoom();
         Change.Builder change = Change.of();
         boolean nicknameRetained = remove(change, live, gone);
