@@ -42,7 +42,7 @@ public final class NettyNodeDialer implements NodeDialer {
     public NettyNodeDialer(EventLoop loop, Executor resolver, KnownNodes nodes) {
         this.loop = loop;
         this.resolver = resolver;
-        finder = new SrvNodeFinder(nodes, new SystemTimers(loop), resolver, SrvNodeFinder.SYSTEM_RESOLVERS);
+        finder = new SrvNodeFinder(nodes, new SystemTimers(loop), resolver);
         componentTrust = new NodeTrustPolicy(nodes, Port.COMPONENT);
         clientTrust = new NodeTrustPolicy(nodes, Port.CLIENT);
     }

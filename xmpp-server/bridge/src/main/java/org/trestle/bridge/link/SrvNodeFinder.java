@@ -1,52 +1,51 @@
 package org.trestle.bridge.link;
 
+import java.io.IOException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Properties;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.naming.Context;
-import javax.naming.NamingException;
-import javax.naming.directory.Attribute;
-import javax.naming.directory.DirContext;
-import javax.naming.directory.InitialDirContext;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.net.SubjectAltNames;
+import org.xbill.DNS.ExtendedResolver;
+import org.xbill.DNS.Lookup;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Resolver;
+import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.Type;
 
 /**
  * Finds nodes through the SRV records {@code _xmpp-component._tcp} (RFC 2782). Weights are ignored, because a link needs only
  * one node to learn all others. Confined to the links' thread.
  */
 final class SrvNodeFinder {
-    /** The JNDI URL of this host's resolvers. */
-    static final String SYSTEM_RESOLVERS = "dns:";
-
     private static final Logger log = LoggerFactory.getLogger(SrvNodeFinder.class);
     private static final Duration PAUSE = Duration.ofSeconds(10);
     private static final int MAX_TARGETS = 16;
 
-    /** Matches the priority, port and host of a record. The target "." means that there is no such service. */
-    private static final Pattern RECORD = Pattern.compile("(\\d+) \\d+ ([1-9]\\d*) ([\\w.-]+)\\.");
-
     private final KnownNodes nodes;
     private final Timers timers;
     private final Executor blocking;
-    private final String resolvers;
+    private final Supplier<Resolver> resolver;
     private boolean isBusy;
 
-    SrvNodeFinder(KnownNodes nodes, Timers timers, Executor blocking, String resolvers) {
+    /** Uses this host's resolvers. The library is loaded only at the first lookup. */
+    SrvNodeFinder(KnownNodes nodes, Timers timers, Executor blocking) {
+        this(nodes, timers, blocking, () -> new ExtendedResolver());
+    }
+
+    SrvNodeFinder(KnownNodes nodes, Timers timers, Executor blocking, Supplier<Resolver> resolver) {
         this.nodes = nodes;
         this.timers = timers;
         this.blocking = blocking;
-        this.resolvers = resolvers;
+        this.resolver = resolver;
     }
 
     /** Starts a lookup, unless one is running or has just ended. A failed lookup leaves the known nodes unchanged. */
@@ -67,7 +66,7 @@ final class SrvNodeFinder {
             List<NodeAddress> found = lookUp(service);
             log.info("no known node answers; {} lists {}", service, found);
             timers.after(Duration.ZERO, () -> nodes.discovered(found));
-        } catch (NamingException | IllegalArgumentException failure) {
+        } catch (IOException | IllegalArgumentException failure) {
             log.warn(
                     "no known node answers, and the lookup of {} has failed: {}; will retry",
                     service,
@@ -77,25 +76,20 @@ final class SrvNodeFinder {
         }
     }
 
-    @SuppressWarnings("BanJNDI") // The DNS provider returns texts, and deserializes no objects.
-    private List<NodeAddress> lookUp(String service) throws NamingException {
-        Properties settings = new Properties();
-        settings.setProperty(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
-        settings.setProperty(Context.PROVIDER_URL, resolvers);
-        settings.setProperty("com.sun.jndi.dns.timeout.retries", "2");
-        DirContext dns = new InitialDirContext(settings);
-        try {
-            Attribute records = dns.getAttributes(service, new String[] {"SRV"}).get("SRV");
-            List<?> texts = records == null ? List.of() : Collections.list(records.getAll());
-            return texts.stream()
-                    .map(text -> RECORD.matcher(text.toString()))
-                    .filter(Matcher::matches)
-                    .sorted(Comparator.comparingInt(record -> Integer.parseInt(record.group(1))))
-                    .limit(MAX_TARGETS)
-                    .map(record -> new NodeAddress(record.group(3), Integer.parseInt(record.group(2))))
-                    .toList();
-        } finally {
-            dns.close();
+    private List<NodeAddress> lookUp(String service) throws IOException {
+        Lookup lookup = new Lookup(service + ".", Type.SRV);
+        lookup.setResolver(resolver.get());
+        lookup.setCache(null);
+        if (lookup.run() == null) {
+            throw new IOException(lookup.getErrorString());
         }
+        // The target "." means that there is no such service.
+        return Stream.of(lookup.getAnswers())
+                .map(SRVRecord.class::cast)
+                .filter(record -> !record.getTarget().equals(Name.root) && record.getPort() != 0)
+                .sorted(Comparator.comparingInt(SRVRecord::getPriority))
+                .limit(MAX_TARGETS)
+                .map(record -> new NodeAddress(record.getTarget().toString(true), record.getPort()))
+                .toList();
     }
 }
