@@ -42,6 +42,7 @@ public final class ConnectorMain {
 
     private static final Duration UPGRADE_CHECK_INTERVAL = Duration.ofSeconds(5);
 
+    private final Object lock = new Object();
     private final Path file;
     private final ConnectorService connector;
     private BuildInfo installed = BuildInfo.CURRENT;
@@ -128,26 +129,30 @@ public final class ConnectorMain {
         }
     }
 
-    private synchronized void reload() {
-        try {
-            Options options = ConfigFile.read(file);
-            NodeConfig.Log logging = NodeConfig.Log.read(options);
-            connector.reload(ConnectorConfig.read(options));
-            Logs.set(logging);
-            reloadFailed = false;
-        } catch (ConfigurationException invalid) {
-            log.warn("the reload has failed, so the previous configuration stays in use: {}", invalid.getMessage());
-            reloadFailed = true;
+    private void reload() {
+        synchronized (lock) {
+            try {
+                Options options = ConfigFile.read(file);
+                NodeConfig.Log logging = NodeConfig.Log.read(options);
+                connector.reload(ConnectorConfig.read(options));
+                Logs.set(logging);
+                reloadFailed = false;
+            } catch (ConfigurationException invalid) {
+                log.warn("the reload has failed, so the previous configuration stays in use: {}", invalid.getMessage());
+                reloadFailed = true;
+            }
+            reportStatus();
         }
-        reportStatus();
     }
 
-    private synchronized void checkForUpgrade() {
-        BuildInfo found = BuildInfo.installed();
-        if (!found.equals(installed)) {
-            installed = found;
-            log.warn("{}", versionStatus());
-            reportStatus();
+    private void checkForUpgrade() {
+        synchronized (lock) {
+            BuildInfo found = BuildInfo.installed();
+            if (!found.equals(installed)) {
+                installed = found;
+                log.warn("{}", versionStatus());
+                reportStatus();
+            }
         }
     }
 

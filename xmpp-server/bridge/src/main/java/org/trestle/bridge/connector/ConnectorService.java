@@ -69,6 +69,7 @@ public final class ConnectorService implements AutoCloseable {
     private static final String NODES_FILE = "connector-nodes";
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
+    private final Object lock = new Object();
     private final Path data;
     private final Executor blocking = BoundedExecutors.create("connector-resolver", 4, 256);
     private final EventLoopGroup group;
@@ -119,12 +120,14 @@ public final class ConnectorService implements AutoCloseable {
     }
 
     /** Opens the local ports. It blocks until they accept connections. */
-    public synchronized void start() throws ConfigurationException {
-        try {
-            log.info("READY connector: {}", listen(config));
-        } catch (ConfigurationException unavailable) {
-            close();
-            throw unavailable;
+    public void start() throws ConfigurationException {
+        synchronized (lock) {
+            try {
+                log.info("READY connector: {}", listen(config));
+            } catch (ConfigurationException unavailable) {
+                close();
+                throw unavailable;
+            }
         }
     }
 
@@ -132,29 +135,33 @@ public final class ConnectorService implements AutoCloseable {
      * Applies a configuration, or fails without a change. It ends only the streams of components whose secret has changed or
      * is gone. The other streams keep their timeout and their site.
      */
-    public synchronized void reload(ConnectorConfig next) throws ConfigurationException {
-        ConnectorConfig previous = config;
-        if (!Objects.equals(next.data(), previous.data())) {
-            throw new ConfigurationException("trestle.connector.data has changed; undo that, or restart the connector");
-        }
-        SSLContext nextTls = next.startTls() ? tlsContext(next, data) : null;
-        KnownNodes nextNodes = NodeListFile.load(data.resolve(NODES_FILE), next.nodes(), blocking);
-        String addresses = listen(next);
-        Runnable apply = () -> {
-            config = next;
-            tls = nextTls;
-            if (!next.nodes().equals(previous.nodes())) {
-                nodes.replaceWith(nextNodes);
+    public void reload(ConnectorConfig next) throws ConfigurationException {
+        synchronized (lock) {
+            ConnectorConfig previous = config;
+            if (!Objects.equals(next.data(), previous.data())) {
+                throw new ConfigurationException(
+                        "trestle.connector.data has changed; undo that, or restart the connector");
             }
-            Map.copyOf(components).forEach((domain, stream) -> {
-                if (!Objects.equals(next.secretOf(domain), previous.secretOf(domain))) {
-                    stream.end(
-                            "not-authorized", "the connector's configuration no longer has this secret of " + domain);
+            SSLContext nextTls = next.startTls() ? tlsContext(next, data) : null;
+            KnownNodes nextNodes = NodeListFile.load(data.resolve(NODES_FILE), next.nodes(), blocking);
+            String addresses = listen(next);
+            Runnable apply = () -> {
+                config = next;
+                tls = nextTls;
+                if (!next.nodes().equals(previous.nodes())) {
+                    nodes.replaceWith(nextNodes);
                 }
-            });
-        };
-        loop.submit(apply).syncUninterruptibly();
-        log.info("reloaded the configuration: {}", addresses);
+                Map.copyOf(components).forEach((domain, stream) -> {
+                    if (!Objects.equals(next.secretOf(domain), previous.secretOf(domain))) {
+                        stream.end(
+                                "not-authorized",
+                                "the connector's configuration no longer has this secret of " + domain);
+                    }
+                });
+            };
+            loop.submit(apply).syncUninterruptibly();
+            log.info("reloaded the configuration: {}", addresses);
+        }
     }
 
     /** Sets the conditions of the process that the health check and the metrics show. */
@@ -242,22 +249,24 @@ public final class ConnectorService implements AutoCloseable {
 
     /** Ends the local streams, and blocks for a few seconds at most until the nodes have acknowledged their stanzas. */
     @Override
-    public synchronized void close() {
-        sockets.closeExcept(List.of());
-        Promise<Boolean> finished = loop.newPromise();
-        loop.execute(() -> {
-            List<LocalStream> open = List.copyOf(streams);
-            open.forEach(stream -> stream.end("system-shutdown", "the connector is stopping"));
-            CompletableFuture.allOf(open.stream()
-                            .map(stream -> stream.finished().toCompletableFuture())
-                            .toArray(CompletableFuture<?>[]::new))
-                    .thenRun(() -> finished.setSuccess(true));
-        });
-        if (!finished.awaitUninterruptibly(STOP_TIMEOUT.toMillis())) {
-            log.warn(
-                    "no node has acknowledged the last stanzas within {} s; they may be lost",
-                    STOP_TIMEOUT.toSeconds());
+    public void close() {
+        synchronized (lock) {
+            sockets.closeExcept(List.of());
+            Promise<Boolean> finished = loop.newPromise();
+            loop.execute(() -> {
+                List<LocalStream> open = List.copyOf(streams);
+                open.forEach(stream -> stream.end("system-shutdown", "the connector is stopping"));
+                CompletableFuture.allOf(open.stream()
+                                .map(stream -> stream.finished().toCompletableFuture())
+                                .toArray(CompletableFuture<?>[]::new))
+                        .thenRun(() -> finished.setSuccess(true));
+            });
+            if (!finished.awaitUninterruptibly(STOP_TIMEOUT.toMillis())) {
+                log.warn(
+                        "no node has acknowledged the last stanzas within {} s; they may be lost",
+                        STOP_TIMEOUT.toSeconds());
+            }
+            group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(STOP_TIMEOUT.toMillis());
         }
-        group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(STOP_TIMEOUT.toMillis());
     }
 }

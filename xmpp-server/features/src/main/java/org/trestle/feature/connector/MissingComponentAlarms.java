@@ -39,6 +39,7 @@ public final class MissingComponentAlarms implements AlarmTracker.Source, AutoCl
 
     private static final Duration RECORD_INTERVAL = Duration.ofSeconds(1);
 
+    private final Object lock = new Object();
     private final Cluster cluster;
     private final CallBridges callBridges;
     private final Supplier<List<String>> domains;
@@ -102,23 +103,27 @@ public final class MissingComponentAlarms implements AlarmTracker.Source, AutoCl
     }
 
     @Override
-    public synchronized List<Alarm> now() {
-        long now = timers.nanos();
-        List<String> expected =
-                callBridges.componentNames().stream().filter(this::wasConnected).toList();
-        // Without a quorum the directory is stale, and another alarm reports the cause.
-        Set<String> absent = expected.stream()
-                .filter(name -> cluster.serving() && !isConnected(name))
-                .collect(Collectors.toSet());
-        absentSinceNanos.keySet().retainAll(absent);
-        absent.forEach(name -> absentSinceNanos.putIfAbsent(name, now));
-        Map<String, Boolean> missing = new TreeMap<>();
-        expected.forEach(name -> missing.put(name, now - absentSinceNanos.getOrDefault(name, now) >= GRACE.toNanos()));
-        publish(missing);
-        return missing.entrySet().stream()
-                .filter(Map.Entry::getValue)
-                .map(entry -> alarm(entry.getKey()))
-                .toList();
+    public List<Alarm> now() {
+        synchronized (lock) {
+            long now = timers.nanos();
+            List<String> expected = callBridges.componentNames().stream()
+                    .filter(this::wasConnected)
+                    .toList();
+            // Without a quorum the directory is stale, and another alarm reports the cause.
+            Set<String> absent = expected.stream()
+                    .filter(name -> cluster.serving() && !isConnected(name))
+                    .collect(Collectors.toSet());
+            absentSinceNanos.keySet().retainAll(absent);
+            absent.forEach(name -> absentSinceNanos.putIfAbsent(name, now));
+            Map<String, Boolean> missing = new TreeMap<>();
+            expected.forEach(
+                    name -> missing.put(name, now - absentSinceNanos.getOrDefault(name, now) >= GRACE.toNanos()));
+            publish(missing);
+            return missing.entrySet().stream()
+                    .filter(Map.Entry::getValue)
+                    .map(entry -> alarm(entry.getKey()))
+                    .toList();
+        }
     }
 
     /** Replaces the series only after a change, because a concurrent scrape could miss them. */

@@ -66,6 +66,7 @@ public final class StanzaTracer implements StanzaTap.Observer {
      */
     record Batch(List<Line> lines, long skipped, List<String> unresponsive, List<String> busy) {}
 
+    private final Object lock = new Object();
     private final ClusterQuery query;
     private final Timers timers;
     private final Map<String, Recording> recordings = new ConcurrentHashMap<>();
@@ -102,26 +103,28 @@ public final class StanzaTracer implements StanzaTap.Observer {
         return new Batch(lines, skipped, replies.unresponsive(), busy);
     }
 
-    private synchronized List<List<String>> answer(Trace trace, boolean isLast) {
-        Recording recording = isLast ? recordings.remove(trace.id()) : recordings.get(trace.id());
-        if (recording != null) {
-            return recording.drain();
-        }
-        if (!isLast) {
-            if (recordings.size() >= MAX_TRACES) {
-                return List.of(List.of(BUSY));
+    private List<List<String>> answer(Trace trace, boolean isLast) {
+        synchronized (lock) {
+            Recording recording = isLast ? recordings.remove(trace.id()) : recordings.get(trace.id());
+            if (recording != null) {
+                return recording.drain();
             }
-            // A warning remains in the log of a node whose level hides other audit lines.
-            log.warn(
-                    "user={} traces the stanzas of {} {} their bodies",
-                    trace.operator(),
-                    trace.peers(),
-                    trace.withBodies() ? "with" : "without");
-            Recording started = new Recording(trace);
-            recordings.put(trace.id(), started);
-            expireUnlessPolled(started);
+            if (!isLast) {
+                if (recordings.size() >= MAX_TRACES) {
+                    return List.of(List.of(BUSY));
+                }
+                // As a warning, the line is kept even if the log level hides information.
+                log.warn(
+                        "user={} traces the stanzas of {} {} their bodies",
+                        trace.operator(),
+                        trace.peers(),
+                        trace.withBodies() ? "with" : "without");
+                Recording started = new Recording(trace);
+                recordings.put(trace.id(), started);
+                expireUnlessPolled(started);
+            }
+            return List.of(List.of("0"));
         }
-        return List.of(List.of("0"));
     }
 
     private void expireUnlessPolled(Recording recording) {
@@ -153,6 +156,7 @@ public final class StanzaTracer implements StanzaTap.Observer {
     private static final class Recording {
         final Trace trace;
         final AtomicBoolean wasPolled = new AtomicBoolean();
+        private final Object lock = new Object();
         private final List<List<String>> rows = new ArrayList<>();
         private long bytes;
         private long skipped;
@@ -161,27 +165,33 @@ public final class StanzaTracer implements StanzaTap.Observer {
             this.trace = trace;
         }
 
-        synchronized boolean reserve(Stanza stanza) {
-            if (bytes >= MAX_BYTES_PER_POLL) {
-                skipped++;
-                return false;
+        boolean reserve(Stanza stanza) {
+            synchronized (lock) {
+                if (bytes >= MAX_BYTES_PER_POLL) {
+                    skipped++;
+                    return false;
+                }
+                bytes += stanza.footprint();
+                return true;
             }
-            bytes += stanza.footprint();
-            return true;
         }
 
-        synchronized void add(List<String> row) {
-            rows.add(row);
+        void add(List<String> row) {
+            synchronized (lock) {
+                rows.add(row);
+            }
         }
 
-        synchronized List<List<String>> drain() {
-            List<List<String>> reply = Stream.concat(Stream.of(List.of(Long.toString(skipped))), rows.stream())
-                    .toList();
-            rows.clear();
-            bytes = 0;
-            skipped = 0;
-            wasPolled.set(true);
-            return reply;
+        List<List<String>> drain() {
+            synchronized (lock) {
+                List<List<String>> reply = Stream.concat(Stream.of(List.of(Long.toString(skipped))), rows.stream())
+                        .toList();
+                rows.clear();
+                bytes = 0;
+                skipped = 0;
+                wasPolled.set(true);
+                return reply;
+            }
         }
     }
 }
