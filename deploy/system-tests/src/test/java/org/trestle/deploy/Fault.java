@@ -26,6 +26,31 @@ enum Fault {
             scene.cluster.node(node).start();
         }
     },
+    POWER_CUT("loses power during a flush, and with it the page cache and half of its disk's cache", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            scene.cutPower(List.of(node));
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            scene.network.setLinkUp(node, true);
+            scene.cluster.node(node).start();
+        }
+    },
+    BLACKOUT("and both others lose power at the same moment, during a flush", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            scene.cutPower(List.of(1, 2, 3));
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            for (int each = 1; each <= 3; each++) {
+                POWER_CUT.end(scene, each);
+            }
+        }
+    },
     STOP("is paused (`SIGSTOP`), and then continues", false) {
         @Override
         void begin(Environment scene, int node) throws IOException, InterruptedException {
@@ -181,12 +206,12 @@ enum Fault {
 
         @Override
         void begin(Environment scene, int node) throws IOException {
-            scene.disks.freeze(node);
+            scene.stalls.freeze(node);
         }
 
         @Override
         void end(Environment scene, int node) throws IOException, InterruptedException {
-            scene.disks.thaw(node);
+            scene.stalls.thaw(node);
         }
     },
     STALL_DATA("has its whole data directory frozen until the others serve without it", false) {
@@ -197,12 +222,12 @@ enum Fault {
 
         @Override
         void begin(Environment scene, int node) throws IOException {
-            scene.disks.freeze(node);
+            scene.stalls.freeze(node);
         }
 
         @Override
         void end(Environment scene, int node) throws IOException, InterruptedException {
-            scene.disks.thaw(node);
+            scene.stalls.thaw(node);
         }
     },
     DAMAGED_PAGE("is restarted with a flipped bit in its store, which it must find and repair", false) {
@@ -409,7 +434,8 @@ enum Fault {
             Random random,
             FakeTime time,
             HistoryFile history,
-            StalledDisks disks,
+            NodeDisks disks,
+            StalledDisks stalls,
             Rollback rollback) {
         /** The node with an adjustable clock. */
         static final int CLOCK = 3;
@@ -424,6 +450,11 @@ enum Fault {
         private void kill(int node) throws InterruptedException {
             history.write("director", cluster.node(node).name(), EventType.FAILS);
             cluster.node(node).kill();
+        }
+
+        private void cutPower(List<Integer> nodes) throws IOException, InterruptedException {
+            nodes.forEach(node -> history.write("director", cluster.node(node).name(), EventType.FAILS));
+            disks.cutPower(network, nodes);
         }
 
         private void restoreSnapshots(int... nodes) throws IOException, InterruptedException {

@@ -84,16 +84,20 @@ final class HistoriesIT {
         FakeTime time = closing.add(new FakeTime());
         TestCluster cluster =
                 closing.add(TestCluster.of(5222, network::address, node -> wrapper(network.wrapper(node), node, time)));
-        Path disk = Files.createDirectories(cluster.node(Fault.Environment.DISK).directory());
-        Shell.run("mount", "-t", "tmpfs", "-o", "size=500m,mode=700", "none", disk.toString());
-        closing.add(() -> Shell.run("umount", "--lazy", disk.toString()));
+        NodeDisks disks = new NodeDisks(cluster, faults(), random, closing);
         cluster.nodes().forEach(node -> node.configure(DEFAULTS));
-        StalledDisks disks = new StalledDisks(cluster, content);
-        disks.mount(faults(), closing);
         cluster.form();
         ClusterHistory.recordLogs(cluster.nodes(), LEASE_MILLIS, history);
         components = closing.add(new ComponentsBehindConnector(cluster, history));
-        scene = new Fault.Environment(cluster, network, random, time, history, disks, populate(cluster));
+        scene = new Fault.Environment(
+                cluster,
+                network,
+                random,
+                time,
+                history,
+                disks,
+                new StalledDisks(cluster, content, disks),
+                populate(cluster));
     }
 
     private static List<String> wrapper(List<String> network, int node, FakeTime time) {
@@ -109,6 +113,10 @@ final class HistoriesIT {
             passwords.put(name + "@" + TestCluster.DOMAIN, "password of " + name);
         }
         cluster.addUser(StoredContent.USER, StoredContent.PASSWORD);
+        if (faults().contains(Fault.BLACKOUT)) {
+            // A blackout ends all sessions, and a temporary room would end with them, including its archive.
+            cluster.node(1).command("xmpp", "room", "defaults", "set", "--persistent", "on");
+        }
         cluster.addUser("rover", "password of rover");
         List<InetSocketAddress> clients = cluster.nodes().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))

@@ -4,9 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 
 /** Freezes the disk of a node while a history is recorded, and checks what users and operators of the others see. */
 final class StalledDisks {
@@ -18,30 +15,19 @@ final class StalledDisks {
 
     private final TestCluster cluster;
     private final StoredContent content;
-    private final Map<Integer, LoopDisk> disks = new HashMap<>();
+    private final NodeDisks disks;
 
-    StalledDisks(TestCluster cluster, StoredContent content) {
+    StalledDisks(TestCluster cluster, StoredContent content, NodeDisks disks) {
         this.cluster = cluster;
         this.content = content;
-    }
-
-    /** Mounts the disks that these faults need, before the nodes start. */
-    void mount(List<Fault> faults, TestResources closing) throws IOException, InterruptedException {
-        if (faults.contains(Fault.STALL_STORE)) {
-            disks.put(
-                    STORE,
-                    closing.add(new LoopDisk(cluster.node(STORE).directory().resolve("store"))));
-        }
-        if (faults.contains(Fault.STALL_DATA)) {
-            disks.put(DATA, closing.add(new LoopDisk(cluster.node(DATA).directory())));
-        }
+        this.disks = disks;
     }
 
     /** Freezes the node's disk, and returns when the other nodes serve without it. */
     void freeze(int number) throws IOException {
         NodeProcess stalled = cluster.node(number);
         NodeProcess other = cluster.node(number % 3 + 1);
-        disks.get(number).freeze();
+        disks.storeDisk(number).freeze();
         long started = System.nanoTime();
         Await.untilTrue(Await.TIMEOUT, () -> other + " reports the stall: " + cluster.status(other), () -> {
             String status = cluster.status(other);
@@ -63,6 +49,6 @@ final class StalledDisks {
     }
 
     void thaw(int number) throws IOException, InterruptedException {
-        disks.get(number).thaw();
+        disks.storeDisk(number).thaw();
     }
 }
