@@ -273,8 +273,7 @@ final class AtomixLog implements ReplicatedLog {
         DefaultRaftMember only = new DefaultRaftMember(self, RaftMember.Type.ACTIVE, timers.now());
         Snapshot snapshot = raft.getSnapshotStore().getCurrentSnapshot();
         if (snapshot != null && snapshot.index() > raft.getLogWriter().getLastIndex()) {
-            // The node stopped before it had received the entries up to its leader's snapshot. New ones there would be
-            // skipped.
+            // The log has not caught up with the leader's snapshot, so new entries at its end would be skipped.
             raft.getLogWriter().reset(snapshot.index() + 1);
             raft.getLogWriter()
                     .append(new InitializeEntry(raft.getTerm(), timers.now().toEpochMilli()));

@@ -16,8 +16,9 @@ import org.trestle.base.io.DurableFiles;
 
 /**
  * Stores the list of members in Atomix's format, but replaces the file atomically. Atomix overwrites it in several steps,
- * between which it is unreadable. The term and the vote stay in Atomix's own store. Thread-safe.
+ * between which it is unreadable. The term and the vote stay in Atomix's own store. Runs on the Raft thread.
  */
+@SuppressWarnings("UnsynchronizedOverridesSynchronized") // The overrides share no buffer.
 final class ConfigurationFile extends MetaStore {
     static final String FILE = LogDirectory.PREFIX + ".conf";
     private static final int HEADER_BYTES = 1 + 4;
@@ -44,7 +45,7 @@ final class ConfigurationFile extends MetaStore {
     }
 
     @Override
-    public synchronized @Nullable Configuration loadConfiguration() {
+    public @Nullable Configuration loadConfiguration() {
         try {
             return read(directory);
         } catch (IOException failure) {
@@ -53,7 +54,7 @@ final class ConfigurationFile extends MetaStore {
     }
 
     @Override
-    public synchronized void storeConfiguration(Configuration configuration) {
+    public void storeConfiguration(Configuration configuration) {
         byte[] body = FORMAT.encode(configuration);
         // Atomix, which reads the file in earlier releases, expects its size to be a power of two.
         ByteBuffer content = ByteBuffer.allocate(2 * Integer.highestOneBit(HEADER_BYTES + body.length));

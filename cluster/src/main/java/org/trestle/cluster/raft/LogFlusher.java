@@ -57,7 +57,7 @@ final class LogFlusher {
 
     /** Flushes the log to disk. Does nothing if there were no writes since the last flush. */
     void flush() {
-        if (!written) {
+        if (!written || !currentChannel().isOpen()) {
             return;
         }
         try {
@@ -77,18 +77,13 @@ final class LogFlusher {
      */
     private void flushSegment() throws IOException {
         FileChannel current = currentChannel();
-        if (!current.isOpen()) {
-            return;
-        }
         long end = current.position();
         if (current != segment) {
             DurableFiles.force(journal.directory().toPath());
             segment = current;
-            flushedEnd = end;
             filledEnd = end;
-        }
-        // Large flushes share the cost of the metadata, and zeros would double their writes.
-        if (end - flushedEnd < SMALL_FLUSH_BYTES && filledEnd < end + SMALL_FLUSH_BYTES) {
+        } else if (end - flushedEnd < SMALL_FLUSH_BYTES && filledEnd < end + SMALL_FLUSH_BYTES) {
+            // Large flushes share the cost of the metadata, and zeros would double their writes.
             filledEnd = Math.max(end, filledEnd);
             long limit = Math.min(filledEnd + FILL_BYTES, current.size());
             while (filledEnd < limit) {

@@ -47,8 +47,7 @@ final class RaftSafetyGuards {
         if (!request.entries().isEmpty()
                 && request.prevLogIndex() + 1 < raft.getLogReader().getFirstIndex()
                 && raft.getLogWriter().getLastEntry() != null) {
-            // This node has compacted the first of these entries. Atomix would take that for a conflict, and discard
-            // the log.
+            // Atomix would take entries that this node has compacted for a conflict, and discard the log.
             return null;
         }
         if (request.prevLogTerm() != 0 || request.term() < raft.getTerm()) {
@@ -113,8 +112,7 @@ final class RaftSafetyGuards {
         if (raft.getLogWriter().getLastEntry() == null
                 && raft.getLogWriter().getLastIndex() > 0
                 && lastLogTerm < termAtStart) {
-            // An earlier release crashed while it replaced its log. The discarded entries may have had any term up to
-            // this one.
+            // An earlier release crashed while it replaced its log, whose last entry may have had this term.
             return false;
         }
         MemberId earlier = votes.get(term);

@@ -174,8 +174,7 @@ final class LogCrashScenario {
         });
         assertTrue(entry.index() > 0, "the victim has acknowledged entries");
         recording = null;
-        // The others restart with their final files. One that lagged would form a majority with the victim's earlier
-        // state.
+        // The others restart with their final files. One that lagged would form a stale majority with the victim.
         for (Node node : cluster.nodes.values()) {
             if (!node.alive()) {
                 cluster.start(node.number, Start.RESUME);

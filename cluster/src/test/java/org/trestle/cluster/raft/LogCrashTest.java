@@ -226,6 +226,20 @@ final class LogCrashTest {
     }
 
     @Test
+    void aLongTruncationLeavesNoRecordBehind(@TempDir Path directory) throws Exception {
+        create(directory);
+        cluster.sizeFactor = 1;
+        scenario.commit(cluster.start(VICTIM, Start.BOOTSTRAP), 1);
+        join(1);
+        join(2);
+        scenario.commit(scenario.victim(), 1);
+        deposeWithUncommittedEntries(140); // These exceed the buffer that Atomix erases.
+        reconnectVictim();
+        cluster.alive().forEach(cluster::kill);
+        assertTrue(LogSegmentScanner.of(cluster.directory(scenario.victim()).resolve("raft-1.log"), 1 << 20).clean);
+    }
+
+    @Test
     void aNodeWithASnapshotBeyondItsLogCanContinueAlone(@TempDir Path directory) {
         form(directory, 1, 2, VICTIM);
         isolateVictim();

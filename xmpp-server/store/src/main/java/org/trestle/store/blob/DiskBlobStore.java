@@ -39,6 +39,7 @@ public final class DiskBlobStore implements BlobStore {
 
     private final Path directory;
     private final FreeSpace freeSpace;
+    private final Object directoryLock = new Object();
     private final AtomicLong stagedCount = new AtomicLong();
 
     /** Measures the disk space that blobs may still use. */
@@ -90,8 +91,10 @@ public final class DiskBlobStore implements BlobStore {
     }
 
     /** The lock keeps a second upload from relying on a new directory before it is durable. */
-    private synchronized void createDirectory(Path path) throws IOException {
-        DurableFiles.createDirectories(path);
+    private void createDirectory(Path path) throws IOException {
+        synchronized (directoryLock) {
+            DurableFiles.createDirectories(path);
+        }
     }
 
     /** A blob that is being written. Only one thread at a time may use it. */
