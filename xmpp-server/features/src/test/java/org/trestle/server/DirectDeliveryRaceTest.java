@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -113,6 +114,43 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         assertNull(moved.next());
         cluster.node(0).secondAcks.complete(null);
         moved.expectMessage("new");
+    }
+
+    @Test
+    void anArchivedMessageWaitsForAnIqThatIsHeldForAMove() throws Exception {
+        String id = enabled(bob);
+        cluster.settle();
+        cluster.node(0).secondAcks = new CompletableFuture<>();
+        Peer moved = resumed(bob, 2, id, 0, 0);
+        alice.send(Iq.of(Iq.Type.RESULT, null, bob.jid, "held")).chat(bob.jid, "archived");
+        cluster.settleAll();
+        cluster.node(0).secondAcks.complete(null);
+        moved.expectIq(Iq.Type.RESULT, "held");
+        moved.expectMessage("archived");
+    }
+
+    @Test
+    void aStanzaThatPrecedesItsRecipientsMoveDoesNotWaitForTheNewNodesOwnFrames() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node target = cluster.node(2);
+        // A real node reads the bus on its clients' event loops.
+        for (EventLoop lane : target.lanes) {
+            Peer.bind(target, lane, BareJid.of("carol@trestle.test"), null);
+        }
+        cluster.settle();
+        target.secondAcks = new CompletableFuture<>();
+        cluster.log().stall(target.id);
+        Peer moved = new Peer(cluster.loop(), (BareJid) bob.jid.bare());
+        CompletableFuture<ResumeResult> result = bob.resuming(target, moved, id, 0);
+        TestCluster.awaitCondition("the move is submitted", () -> cluster.log().held(target.id) == 1);
+        Runnable apply = cluster.log().commitBeforeSubmitterApplies(target.id);
+        send(alice, RESOURCE, "1");
+        cluster.settle();
+        apply.run();
+        assertInstanceOf(ResumeResult.Resumed.class, await(result));
+        send(alice, RESOURCE, "2");
+        moved.expectMessage("1");
+        moved.expectMessage("2");
     }
 
     private static void settleBus(TestCluster.Node node) {

@@ -69,6 +69,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         final boolean isForService;
         long bytes;
 
+        /** Whether a stanza has come from another node or was returned. Such a stanza does not wait for a move to settle. */
+        boolean hasRelayed;
+
         SessionQueue(Binding recipient, boolean isForService) {
             this.recipient = recipient;
             this.isForService = isForService;
@@ -78,7 +81,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     /** The stanzas that one event loop has buffered, by session. Only that event loop modifies them. */
     private static final class LoopBuffer {
         final Map<String, SessionQueue> bySession = new ConcurrentHashMap<>();
-        /** The queues that hold a message of each sender, or any of its stanzas for a service account. */
+        /** The queues that hold a message of each sender, or any of its stanzas for a service account or a moving session. */
         final Map<Jid, Set<SessionQueue>> bySender = new HashMap<>();
 
         long bytes;
@@ -164,9 +167,10 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         }
         loopBuffer.bytes += size;
         queue.bytes += size;
+        queue.hasRelayed |= envelope.hops() > 0;
         queue.all.add(new BufferedStanza(recipient, envelope, charge));
         Jid from = envelope.stanza().from();
-        if ((queue.isForService || envelope.stanza() instanceof Message) && from != null) {
+        if ((queue.isForService || !to.waiting() || envelope.stanza() instanceof Message) && from != null) {
             for (Jid sender : sendersOf.apply(from)) {
                 queue.senders.add(sender);
                 loopBuffer
@@ -212,16 +216,17 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         }
     }
 
-    /** Releases the stanzas for a session. Must be called on {@code loop}. */
+    /**
+     * Releases the stanzas for a session. During an unsettled move, those of local senders are buffered again. Must be called
+     * on {@code loop}.
+     */
     private void release(EventExecutor loop, Binding of) {
-        if (moves.delays(of.session())) {
-            return;
-        }
         LoopBuffer loopBuffer = buffersByLoop.get(loop);
-        SessionQueue buffered = loopBuffer == null ? null : loopBuffer.bySession.remove(of.session());
-        if (loopBuffer == null || buffered == null) {
+        SessionQueue buffered = loopBuffer == null ? null : loopBuffer.bySession.get(of.session());
+        if (loopBuffer == null || buffered == null || (!buffered.hasRelayed && moves.delays(of.session()))) {
             return;
         }
+        loopBuffer.bySession.remove(of.session());
         if (loopBuffer.bySession.isEmpty()) {
             buffersByLoop.remove(loop); // Deliveries take a fast path while this map is empty.
         }
@@ -257,7 +262,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
 
     /**
      * Returns a stage that completes when the buffered stanzas of this sender for a matching account have been released, or
-     * null if there are none. For a user's account, only messages count. Must be called on the sender's event loop.
+     * null if there are none. For a user's session that waits on a standby, only messages count. Must be called on the sender's event loop.
      */
     public @Nullable CompletionStage<?> awaitRelease(
             EventExecutor loop, Jid sender, boolean servicesOnly, Predicate<String> account) {
