@@ -64,9 +64,14 @@ final class Faults {
     record Outage(String node, String site, Kind kind, long fromMicros, long toMicros) {
         /** Returns whether the two outages are a double failure if they overlap. The loss of one site is not. */
         boolean isIndependentOf(Outage other) {
-            boolean involvesLink = kind == Kind.SITE_LINK || other.kind == Kind.SITE_LINK;
+            boolean involvesLink = isOfLinks() || other.isOfLinks();
             return !isPartOf(other)
                     && (involvesLink || (!node.equals(other.node) && !Placement.isSameSite(site, other.site)));
+        }
+
+        /** Returns whether the fault is in the network between the sites or all nodes, whichever node it was recorded for. */
+        private boolean isOfLinks() {
+            return kind == Kind.SITE_LINK || kind == Kind.QUORUM_LOSS;
         }
 
         /** Returns whether one fault has caused both outages. */
