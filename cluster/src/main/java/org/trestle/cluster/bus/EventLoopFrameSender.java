@@ -41,6 +41,10 @@ final class EventLoopFrameSender {
     private List<OutgoingFrames.Sent> toReturn = new ArrayList<>();
 
     private long toReturnBytes;
+
+    /** The number of frames at the head of {@link #toReturn} that were added by {@link #keep}. */
+    private int kept;
+
     private Runnable afterReturn = () -> {};
     private boolean checkScheduled;
     private int checksWhileAwaiting;
@@ -105,7 +109,12 @@ final class EventLoopFrameSender {
      */
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
         OutgoingFrames.Sent sent = new OutgoingFrames.Sent(node, tagged(frame, unaddressedHeader), at, position);
-        return returnLater(sent) == SendResult.SENT;
+        if (returnLater(sent) != SendResult.SENT) {
+            return false;
+        }
+        // The application has accepted this frame before the node was fenced, so it precedes those sent since.
+        toReturn.add(kept++, toReturn.remove(toReturn.size() - 1));
+        return true;
     }
 
     boolean admits(NodeId node, int bytes, Priority priority) {
@@ -319,6 +328,7 @@ final class EventLoopFrameSender {
             List<OutgoingFrames.Sent> now = toReturn;
             toReturn = new ArrayList<>();
             toReturnBytes = 0;
+            kept = 0;
             // Iterate over the old list, because the handler may resend a frame, and a resend that fails adds the frame
             // to toReturn again.
             now.forEach(this::returnFrames);
@@ -357,6 +367,7 @@ final class EventLoopFrameSender {
                 all.add(sent);
             }
         }
+        kept = 0;
         toReturn = new ArrayList<>();
         checkScheduled = true;
         return all;

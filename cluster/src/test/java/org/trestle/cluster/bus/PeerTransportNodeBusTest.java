@@ -465,6 +465,18 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void heldFramesAreReturnedAheadOfThoseThatAFencedNodeHasSent() {
+        a.epoch = 0;
+        a.bus.sendOrQueue(B, number(2));
+        a.bus.holdUntilServing(number(0));
+        a.bus.holdUntilServing(number(1));
+        pass(100);
+        a.epoch = 50;
+        pass(100);
+        assertEquals(List.of(0, 1, 2), a.returned);
+    }
+
+    @Test
     void unacknowledgedFramesAreReturnedAfterARestart() {
         network.cut(A, B);
         a.bus.sendOrQueue(B, number(0));

@@ -50,7 +50,7 @@ final class ReplicaWriter implements StreamManagementReplication {
      * An outbound stanza that exists only on this node until the standby node acknowledges it. Its sender is on this
      * node and is not resumable, so it will not resend the stanza after a failure.
      */
-    private record SoleCopy(Stanza stanza, String sequenceId, int sequenceNumber) {}
+    private record SoleCopy(Endpoint sender, Stanza stanza, String sequenceId, int sequenceNumber) {}
 
     private final ResumableStream stream;
     private final ClientSession session;
@@ -125,8 +125,9 @@ final class ReplicaWriter implements StreamManagementReplication {
     @Override
     public void suspend() {
         switchOff();
-        soleCopies.forEach(each ->
-                replicator.router().routeWhenServing(session.id(), each.stanza, each.sequenceId, each.sequenceNumber));
+        // The sender's later stanzas wait on its own event loop, and only the frames of one loop keep their order.
+        soleCopies.forEach(each -> each.sender.onLoop(() ->
+                replicator.router().routeWhenServing(session.id(), each.stanza, each.sequenceId, each.sequenceNumber)));
         soleCopies.clear();
     }
 
@@ -225,7 +226,7 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (isWriting()) {
             SessionReplica.writeSent(replicator.nextRecord(session), origin, sent);
             if (origin.sequenceNumber() != 0 && source instanceof Endpoint local && !local.isResumable()) {
-                soleCopies.add(new SoleCopy(sent.stanza(), origin.sequenceId(), origin.sequenceNumber()));
+                soleCopies.add(new SoleCopy(local, sent.stanza(), origin.sequenceId(), origin.sequenceNumber()));
                 replicator.whenReplicated(session, soleCopies::poll);
             }
         }

@@ -29,8 +29,7 @@ public final class DuplicateFilter {
 
     // The encoding is a list of entries, each with a text, an int and a long. Release 1.1 knows only the entry with a
     // sender's name, its highest number and a bitmap of the 64 numbers below. Entries without a name precede it, and
-    // have
-    // one of these types as their int. That release keeps and passes on only the last of them, which is END.
+    // have one of these types as their int. That release keeps and passes on only the last of them, which is END.
     private static final int END = 0;
     private static final int BLOCK = 1;
     private static final int FORGOTTEN_RANGE = 2;
