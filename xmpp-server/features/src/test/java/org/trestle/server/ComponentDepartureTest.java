@@ -77,6 +77,19 @@ final class ComponentDepartureTest extends PictureFixture {
     }
 
     @Test
+    void anEarlierDepartureDoesNotStandForALaterOne() throws Exception {
+        send(alice, JOIN);
+        alice.closeStream();
+        assertEquals(1, received(bridge, Presence.Type.UNAVAILABLE).size());
+        Peer again = cluster.node(0).client("alice", "a");
+        // The bridge's node does not see the second join, as if that had used another connection.
+        cluster.node(0).dropsFrames = frame -> true;
+        send(again, JOIN);
+        again.closeStream();
+        assertEquals(2, received(bridge, Presence.Type.UNAVAILABLE).size());
+    }
+
+    @Test
     void aJoinWaitsUntilTheClusterKnowsOfItAndKeepsItsOrder() throws Exception {
         cluster.log().stall(cluster.node(0).self());
         alice.send(JOIN).chat(CALL, "hello");

@@ -85,14 +85,21 @@ final class ComponentDepartures {
         }
     }
 
-    /** Records unavailable presence for a connection. Returns false if that was the sender's previous presence there too. */
-    boolean onUnavailable(Jid from, Jid to, String connection) {
+    /**
+     * Records unavailable presence that a session has sent itself. A departure does not count, because a connector may discard it as
+     * the duplicate of one that has preceded late presence on its other connection.
+     */
+    void onUnavailable(Jid from, Jid to, String connection) {
         synchronized (recent) {
-            Departure known = find(from, to);
-            Departure departure = known == null ? renew(from, to) : known;
-            boolean isNew = !departure.deliveredOn.equals(connection);
-            departure.deliveredOn = connection;
-            return isNew;
+            renew(from, to).deliveredOn = connection;
+        }
+    }
+
+    /** Returns whether the sender's own last presence on a connection was unavailable. */
+    boolean hasSentUnavailable(Jid from, Jid to, String connection) {
+        synchronized (recent) {
+            Departure departure = find(from, to);
+            return departure != null && departure.deliveredOn.equals(connection);
         }
     }
 

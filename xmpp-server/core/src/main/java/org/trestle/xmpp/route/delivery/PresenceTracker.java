@@ -252,7 +252,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             return true;
         }
         if (ComponentDepartures.isDeparture(envelope)) {
-            return departures.onUnavailable(from, to, endpoint.id());
+            return !departures.hasSentUnavailable(from, to, endpoint.id());
         }
         PresenceSenderIdentity sender = senderOf(from, envelope);
         boolean wasTracked = untrack(sender, to, endpoint);
