@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.transport.TransportLimits;
 import org.trestle.protocol.stanza.StanzaCodec;
 
 final class DuplicateFilterTest {
@@ -113,6 +114,22 @@ final class DuplicateFilterTest {
             assertTrue(filter.footprint() < DuplicateFilter.MAX_NUMBER_BYTES + 20_000);
         }
         assertTrue(filter.hasForgotten("steady0", 40));
+    }
+
+    /** A snapshot is one frame, and also carries the session's queue. */
+    @Test
+    void aFullFilterTakesLessThanHalfOfAFrame() {
+        DuplicateFilter filter = new DuplicateFilter();
+        for (int block = 0; block < 45; block++) {
+            for (int sender = 0; sender < DuplicateFilter.MAX_SENDERS; sender++) {
+                filter.isNew("0123456789abcdef.0123456789ab" + sender, block * Integer.SIZE);
+            }
+            if (block % 5 == 0) {
+                ByteBuf out = Unpooled.buffer();
+                filter.write(out);
+                assertTrue(out.readableBytes() < TransportLimits.defaults().frameBytes() / 2);
+            }
+        }
     }
 
     @Test
