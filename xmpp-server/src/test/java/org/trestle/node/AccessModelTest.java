@@ -30,7 +30,7 @@ import org.trestle.server.Wire;
 @Tag("slow")
 @Tag("selection")
 final class AccessModelTest extends RunningNodeFixture {
-    private static final int STEPS = 200;
+    private static final int STEPS = 100;
     private static final String DOMAIN = "example.com";
     private static final String GATEWAY = "sms." + DOMAIN;
     private static final String ROOM = "board@conference." + DOMAIN;
@@ -132,20 +132,41 @@ final class AccessModelTest extends RunningNodeFixture {
     void realAccessEqualsTheModel(long seed) throws Exception {
         random = new Random(seed);
         for (int step = 0; step < STEPS; step++) {
-            User user = oneOf(users);
-            switch (random.nextInt(16)) {
-                case 0, 1, 2 -> joinOrLeave(user, oneOf(GROUPS));
-                case 3, 4, 5 -> affiliate(user, oneOf(List.of(Affiliation.values())));
-                case 6, 7 -> issueLink(random.nextBoolean() ? oneOf(users) : null, user.admin ? user : null);
-                case 8, 9 -> promoteOrDemote(user);
-                case 10 -> grantOrWithdraw();
-                case 11 -> consent(user, random.nextBoolean());
-                case 12 -> shareWith(user);
-                case 13 -> changePassword(user);
-                default -> endLogins(user);
+            for (User user : users) {
+                changeRoomAccess(user);
+                user.settlePromotion();
             }
-            user.settlePromotion();
+            changeLinks(oneOf(users));
+            switch (random.nextInt(6)) {
+                case 0 -> grantOrWithdraw();
+                case 1 -> consent(oneOf(users), random.nextBoolean());
+                case 2 -> shareWith(oneOf(users));
+                case 3 -> endLogins(oneOf(users));
+                default -> {}
+            }
             compare();
+        }
+    }
+
+    /** Stays in groups are short, because a grant that outlasts its source shows only after the user has left them all. */
+    private void changeRoomAccess(User user) throws IOException {
+        boolean inGroup = user.groups.last() != Affiliation.NONE;
+        int choice = random.nextInt(10);
+        if (choice < (inGroup ? 3 : 1)) {
+            affiliate(user, oneOf(List.of(Affiliation.values())));
+        } else if (choice < (inGroup ? 5 : 3)) {
+            affiliate(user, inGroup ? Affiliation.MEMBER : Affiliation.NONE);
+        } else {
+            joinOrLeave(user, inGroup && choice < 9 ? user.groups.last() : oneOf(GROUPS));
+        }
+    }
+
+    private void changeLinks(User user) throws Exception {
+        switch (random.nextInt(5)) {
+            case 0 -> promoteOrDemote(user);
+            case 1 -> changePassword(user);
+            case 2 -> issueLink(null, user.admin ? user : null);
+            default -> issueLink(oneOf(users), user.admin ? user : null);
         }
     }
 
