@@ -27,7 +27,7 @@ final class StoredSecretsTest {
             of-room.ban-reasons of-room.begun of-room.breakout of-room.creator of-room.files of-room.groups
             of-room.host of-room.metadata of-room.names of-room.polls of-room.restoring of-room.speaker-stats
             of-room.vcard of-room.votes older-api operators.ssh pubsub-nodes room-events room-occupants room-services
-            settings socks-proxy space-addresses space-hosts store-limits turn-settings upload-policy
+            settings socks-proxy space-addresses space-hosts store-limits turn-settings upload-policy components.seen
             """;
 
     @Test

@@ -56,7 +56,7 @@ final class UserGrantsTest {
             of-room.host of-room.metadata of-room.polls of-room.restoring of-room.speaker-stats of-room.vcard
             of-room.votes oidc-provider older-api operators operators.ssh pubsub-nodes room-events room-occupants
             room-services settings socks-proxy space-addresses space-hosts store-database store-limits turn-keys
-            turn-servers turn-settings turn-users upload-bucket upload-policy
+            turn-servers turn-settings turn-users upload-bucket upload-policy components.seen
             """;
 
     private final BackupTerminal terminal = new BackupTerminal();
