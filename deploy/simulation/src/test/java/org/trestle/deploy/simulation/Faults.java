@@ -215,12 +215,24 @@ final class Faults {
         for (int breaks = minBreaks + world.random().nextInt(3); breaks > 0; breaks--) {
             pending++;
             world.after(0, 2_500, () -> {
+                if (theme == Theme.LAGGING_NODE || theme == Theme.OVERLOAD) {
+                    delayPacketsTo(workload.nodeInFocus());
+                }
                 workload.burst(40);
                 world.after(0, 40, () -> {
                     workload.breakConnection();
                     pending--;
                 });
             });
+        }
+    }
+
+    /** Delays one node's packets as a TCP retransmission does, so that they arrive after a session has left their destination. */
+    private void delayPacketsTo(SimNode destination) {
+        SimNode source = world.any(cluster.nodes());
+        if (source != destination && cluster.nodes().contains(destination)) {
+            world.after(300, 450, cluster.fabric().block(source.id(), destination.id()));
+            workload.burst(300);
         }
     }
 

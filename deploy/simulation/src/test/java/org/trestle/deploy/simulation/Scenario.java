@@ -107,6 +107,8 @@ final class Scenario {
         await("the peers log in", () -> workload.unsettled().isEmpty(), workload::unsettled);
         workload.subscribe();
         world.timers().advance(POLL_INTERVAL);
+        // Otherwise all presence would be so recent that a session gets it again when it moves.
+        allNodes.forEach(node -> node.agePresence(DEPARTURE_RETENTION));
         Patches.enableDefects();
         workload.start();
         for (int episodes = 1 + world.random().nextInt(2);

@@ -71,12 +71,18 @@ class SimulationCampaignTest {
     private static Theme themeOf(Defect defect) {
         return switch (defect) {
             case ARCHIVED_MESSAGE_FORGOTTEN -> Theme.NEW_LOGIN;
-            case EARLY_STANZA_SENT_BACK -> Theme.LAGGING_NODE;
+            case EARLY_STANZA_SENT_BACK, MOVE_NOT_SETTLED -> Theme.LAGGING_NODE;
             case ARCHIVED_MESSAGE_OVERTAKES, NO_WAIT_BETWEEN_PATHS, NO_WAIT_FOR_LOG_QUEUE -> Theme.OVERLOAD;
             case NO_FENCING -> Theme.ISOLATED_NODE;
             case INTERRUPTED_MOVE_ENDS_SESSION, NO_ARCHIVE_SENDERS -> Theme.INTERRUPTED_MOVE;
-            case COMPONENT_STANZAS_DROPPED, COMPONENT_NOT_AWAITED -> Theme.BRIDGE_FAILOVER;
-            case NO_CONNECTOR_FILTER, ROOM_STANZAS_NOT_RESENT -> Theme.CONNECTOR_FAILOVER;
+            case COMPONENT_STANZAS_DROPPED, COMPONENT_NOT_AWAITED, QUEUE_ACKNOWLEDGES_WAITING, DEPARTURES_NOT_DERIVED ->
+                Theme.BRIDGE_FAILOVER;
+            case NO_CONNECTOR_FILTER,
+                    ROOM_STANZAS_NOT_RESENT,
+                    CONNECTOR_RENUMBERS,
+                    CONNECTOR_FORGETS_EARLY,
+                    COMPONENT_ACKNOWLEDGED_BEFORE_COMMIT,
+                    QUEUE_SWITCHES_EARLY -> Theme.CONNECTOR_FAILOVER;
             case OWN_CLOCK_BELIEVED -> Theme.CLOCK_JUMP;
             case STANDBY_IGNORES_SITES,
                     ACKNOWLEDGEMENT_WITHIN_SITE,

@@ -88,7 +88,7 @@ public enum Defect {
 
     /** Returns whether the defect must already be present while the cluster is formed. */
     boolean affectsStartup() {
-        return this == STANDBY_IGNORES_SITES;
+        return this == STANDBY_IGNORES_SITES || this == DEFERRED_PRESENCE_NOT_REPLICATED;
     }
 
     /** Returns whether a problem that the simulation reports is what this defect is expected to cause. */

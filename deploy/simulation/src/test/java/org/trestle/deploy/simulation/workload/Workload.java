@@ -314,6 +314,10 @@ public final class Workload {
         return focus.anyNode();
     }
 
+    public SimNode nodeInFocus() {
+        return focus.anyNode();
+    }
+
     /** Sends a few stanzas from two peers within this time. */
     public void burst(int millis) {
         if (bursts++ < MAX_BURSTS) {
