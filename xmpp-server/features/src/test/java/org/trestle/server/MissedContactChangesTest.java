@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.feature.groups.Group;
 import org.trestle.feature.groups.GroupStore;
@@ -124,6 +125,15 @@ final class MissedContactChangesTest extends PictureFixture {
                                 null));
         pass(2);
         assertEquals(Map.of(rita, "abroad"), available(alice));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"AVAILABLE", "UNAVAILABLE"})
+    void aLateCopyOfABroadcastIsCorrected(Presence.Type type) throws Exception {
+        shareRosters();
+        Presence late = presence(type, alice.jid.bare(), "outdated").withFrom(bob.jid);
+        bob.endpoint().runLater(() -> cluster.node(1).core.router().route(late, bob.endpoint()));
+        assertEquals(Map.of(bob.jid, "here"), available(alice));
     }
 
     @Test

@@ -58,6 +58,8 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         Peer sender = newConnection();
         assertInstanceOf(ResumeResult.Resumed.class, device.resume(cluster.node(0), watcher, deviceId, 0));
         assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(0), sender, id, 1));
+        cluster.settleAll();
+        sender.drained(); // The two devices have exchanged their presence after moving.
         sender.available(2);
         cluster.settleAll();
         watcher.drained();

@@ -159,8 +159,7 @@ public final class SessionPresence {
             session.replicateState();
         }
         if (session.hasMigrated() && session.get(WITHDRAWN).lines().anyMatch(to.toString()::equals)) {
-            // A resent broadcast may have undone the first copy of this presence, so this one must not count as a
-            // duplicate.
+            // A resent broadcast may have undone the first copy, so this one must not count as a duplicate.
             session.context().router().route(sent.withFrom(session.address()), session);
         } else {
             session.route(sent);
@@ -235,8 +234,7 @@ public final class SessionPresence {
     /** @param number the sequence number of the client's stanza, or 0 */
     private void applyBroadcast(Presence sent, int number) {
         boolean available = sent.type() == Presence.Type.AVAILABLE;
-        // A client that logs out closes its stream without waiting. Its session stays in the directory until this has
-        // run.
+        // A client that logs out closes its stream at once. Its directory entry stays until this has run.
         if (session.willResend() || (session.isClosed() && (available || !sessions.isBound(session)))) {
             return;
         }
@@ -456,6 +454,11 @@ public final class SessionPresence {
         Jid from = probe.from();
         if (from != null && current != null && mayProbe(from)) {
             session.context().router().route(current.withTo(from), session);
+        } else if (from != null
+                && from.bare().equals(session.address().bareJid())
+                && session.get(LAST_TRANSITION) != 0) {
+            // The other resource may have received this session's earlier presence late.
+            session.context().router().route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), from), session);
         }
     }
 

@@ -61,8 +61,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         /** Returns whether this node has the available presence of a session. */
         boolean isCached(Binding sender);
 
-        /** Sends a session the presence of an available contact again. Runs on the session's event loop. */
-        void sendAgain(FullJid contact, ClientSession recipient);
+        /** Sends a session a contact's presence if it differs from the routed one. Runs on the session's event loop. */
+        void correct(FullJid contact, Presence routed, ClientSession recipient);
     }
 
     private final Supplier<NodeId> self;
@@ -294,20 +294,30 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     /**
-     * Restores a contact's presence after routed unavailable presence that a later broadcast has overtaken. Only presence that a live
-     * session has directed at the recipient stays in effect, and in a cluster that has a sequence number. Runs on the endpoint's event loop.
+     * Sends a session the current presence of a sender after a routed one that a later broadcast may have overtaken. Presence that a live
+     * session has directed at the recipient stays in effect; in a cluster, it has a sequence number. Runs on the session's event loop.
      */
-    void afterUnavailable(Envelope envelope, Endpoint endpoint) {
-        if (endpoint instanceof ClientSession session
-                && envelope.stanza().from() instanceof FullJid from
-                && (!exists(senderOf(from, envelope))
-                        || (envelope.sequenceNumber() == 0
-                                && session.context().replication().supportsFailover()))) {
-            broadcasts().sendAgain(from, session);
+    void correctIfOvertaken(Presence routed, Envelope envelope, ClientSession session) {
+        boolean isAvailable = routed.type() == Presence.Type.AVAILABLE;
+        if (!(routed.from() instanceof FullJid from)
+                || from.equals(session.address())
+                || !(isAvailable || routed.type() == Presence.Type.UNAVAILABLE)) {
+            return;
+        }
+        boolean isCopyOfBroadcast = envelope.sequenceNumber() == 0
+                && session.context().replication().supportsFailover();
+        if (from.bareJid().equals(session.address().bareJid())) {
+            if (isCopyOfBroadcast && envelope.hops() > 1) {
+                probeSuccessor(from, session.address());
+            }
+        } else if (isAvailable
+                ? (isCopyOfBroadcast && routed.to() instanceof BareJid)
+                : (isCopyOfBroadcast || !exists(senderOf(from, envelope)))) {
+            broadcasts().correct(from, routed, session);
         }
     }
 
-    /** Asks for the presence of the session that has an address now, because that of an ended one may have replaced it. */
+    /** Asks for the presence of the session that has an address now, because an older one may have replaced it. */
     private void probeSuccessor(Jid address, Jid recipient) {
         if (binding(address) != null
                 && address.bare() instanceof BareJid account

@@ -303,8 +303,9 @@ public final class StanzaDispatcher {
                 meters.count(RouteOutcome.DELIVERED);
                 if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
                     presenceTracker.onAvailable(presence, envelope, endpoint);
-                } else if (presence != null && presence.type() == Presence.Type.UNAVAILABLE) {
-                    presenceTracker.afterUnavailable(envelope, endpoint);
+                }
+                if (presence != null && endpoint instanceof ClientSession session) {
+                    presenceTracker.correctIfOvertaken(presence, envelope, session);
                 }
             }
             case REFUSED -> refuse(endpoint, envelope);

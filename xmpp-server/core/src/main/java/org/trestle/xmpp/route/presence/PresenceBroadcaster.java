@@ -557,10 +557,12 @@ public final class PresenceBroadcaster
     }
 
     @Override
-    public void sendAgain(FullJid contact, ClientSession recipient) {
+    public void correct(FullJid contact, Presence routed, ClientSession recipient) {
         PresenceChange current = cache.of(contact);
         if (current != null
-                && current.isAvailable()
+                && (current.isAvailable()
+                        ? !routed.withTo(null).equals(current.presence())
+                        : routed.type() == Presence.Type.AVAILABLE)
                 && watcherOf(recipient) != null
                 && isSubscriber(contact.bareJid(), recipient.address().bareJid())) {
             send(recipient, current, false);
