@@ -13,6 +13,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Reproduces what the delivery simulation has found in the move of a session to another node. */
@@ -42,6 +44,31 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.settleAll();
 
         resumed(bob, 1, id, 0, 0).expectMessage("early");
+    }
+
+    @Test
+    void theFormerStandbyReroutesTheStanzasOfASessionThatIsLostDuringItsMove() throws Exception {
+        String id = enabled(bob);
+        Peer carol = cluster.node(2).client("carol", "c");
+        carol.send(Iq.of(
+                Iq.Type.GET,
+                null,
+                bob.jid,
+                "queued",
+                Element.of("ping", "urn:xmpp:ping").build()));
+        bob.expectIq(Iq.Type.GET, "queued");
+        TestCluster.Node next = cluster.node(0);
+        next.standbyAcksBlocked = true; // The node cannot record its next standby.
+        await(cluster.node(1).standbys.setAcceptsReplicas(false));
+        cluster.settleAll();
+        cluster.log().stall(next.id);
+        bob.resuming(next, newConnection(), id, 0);
+        awaitSubmitted(next);
+        cluster.log().commitBeforeSubmitterApplies(next.id);
+
+        loseNode(0);
+        assertEquals(List.of(), cluster.node(2).directory.bindings(BOB));
+        carol.expectIq(Iq.Type.ERROR, "queued");
     }
 
     @Test

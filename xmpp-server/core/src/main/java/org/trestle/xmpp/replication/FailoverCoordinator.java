@@ -207,7 +207,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
 
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
-        store.unbound(binding);
+        store.unbound(binding, cause);
     }
 
     /**

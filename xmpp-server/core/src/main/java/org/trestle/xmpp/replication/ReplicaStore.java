@@ -482,8 +482,11 @@ final class ReplicaStore implements SessionReplicas {
      * Drops the replica of an ended session. If the session was waiting for takeover by this node, also reroutes its
      * unacknowledged stanzas. If its node has yet to do that, the replica stays until that node deletes it or is lost.
      */
-    void unbound(Binding binding) {
-        departures.remove(binding.session());
+    void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        // A node without a standby was lost while the session moved to it, so the replica from before is the last copy.
+        boolean isLostInMove = departures.remove(binding.session()) != null
+                && cause == ClusterSessionDirectory.Cause.NODE_LOST
+                && expected.isMoving(binding.session());
         if (awaitingFrames.containsKey(binding.session())) {
             return; // The session's new node still gets the replica, and reroutes its stanzas.
         }
@@ -496,7 +499,8 @@ final class ReplicaStore implements SessionReplicas {
             return;
         }
         SessionReplica replica = removeReplica(binding.session());
-        if (replica != null && binding.waiting() && binding.node().equals(cluster.self())) {
+        if (replica != null
+                && (isLostInMove || (binding.waiting() && binding.node().equals(cluster.self())))) {
             rerouteUnacknowledged(binding.session(), replica);
         }
     }
