@@ -1,9 +1,9 @@
 package org.trestle.cluster.state;
 
-import java.io.ByteArrayInputStream;
+import io.netty.buffer.ByteBufInputStream;
+import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInput;
-import java.io.DataInputStream;
 import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class CommandCodec {
      * Encodes a command. Throws {@link IllegalArgumentException} if the command exceeds one of the {@link StateLimits}.
      */
     static byte[] encode(Command command) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(128);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(command instanceof Command.WriteRecords ? 512 : 128);
         try {
             DataOutputStream out = new DataOutputStream(bytes);
             out.writeByte(VERSION);
@@ -221,8 +221,8 @@ final class CommandCodec {
         if (command.length > StateLimits.COMMAND_BYTES) {
             throw new MalformedException("command too large: " + command.length + " bytes");
         }
-        ByteArrayInputStream bytes = new ByteArrayInputStream(CommandCompression.expand(command));
-        DataInputStream in = new DataInputStream(bytes);
+        // Unlike a DataInputStream, this one allocates no buffers of its own.
+        ByteBufInputStream in = new ByteBufInputStream(Unpooled.wrappedBuffer(CommandCompression.expand(command)));
         int version = in.readUnsignedByte();
         if (version != VERSION) {
             throw new MalformedException("command version " + version + ", this node knows " + VERSION);
@@ -233,8 +233,8 @@ final class CommandCodec {
         } catch (IllegalArgumentException notLegal) {
             throw new MalformedException(String.valueOf(notLegal.getMessage()));
         }
-        if (bytes.available() > 0) {
-            throw new MalformedException(bytes.available() + " bytes too many");
+        if (in.available() > 0) {
+            throw new MalformedException(in.available() + " bytes too many");
         }
         return decoded;
     }

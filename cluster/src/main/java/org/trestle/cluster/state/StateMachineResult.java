@@ -1,8 +1,8 @@
 package org.trestle.cluster.state;
 
-import java.io.ByteArrayInputStream;
+import io.netty.buffer.ByteBufInputStream;
+import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -70,7 +70,7 @@ record StateMachineResult(Status status, long index, String detail) {
 
     static StateMachineResult decode(byte[] reply) {
         try {
-            DataInputStream in = new DataInputStream(new ByteArrayInputStream(reply));
+            ByteBufInputStream in = new ByteBufInputStream(Unpooled.wrappedBuffer(reply));
             int code = in.readUnsignedByte();
             long index = StateEncoding.number(in, Long.MAX_VALUE);
             int left = in.available(); // Avoid readAllBytes(), which would allocate 8 KiB per reply.
