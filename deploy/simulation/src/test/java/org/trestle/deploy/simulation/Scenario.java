@@ -118,6 +118,13 @@ final class Scenario {
             await("the faults end", faults::areOver, List::of);
             await("the cluster recovers", () -> isServing() && workload.isOnline(), workload::unsettled);
             await("the busy sender's backlog is handled", () -> !workload.hasBusyBacklog(), workload::unsettled);
+            if (remote != null) {
+                // The other server may need 30 s to notice a silent node, and only then resends its stanzas.
+                await(
+                        "the other server's link recovers",
+                        () -> remote.nodes().stream().noneMatch(SimNode::hasQueuedForOtherServer),
+                        List::of);
+            }
             world.timers().advance(Duration.ofMillis(1_500));
             await(
                     "all nodes have a standby",
