@@ -51,6 +51,7 @@ public final class ReadSet {
     private final Map<String, TableReads> tables = new LinkedHashMap<>();
     private final Set<Precondition> required = new LinkedHashSet<>();
     private final int attempt;
+    private String contendedTable = "";
     private boolean guardsNextCommit;
     private volatile boolean outdated;
 
@@ -132,7 +133,7 @@ public final class ReadSet {
     /** Returns the change with the reads so far as further preconditions. */
     public Change guard(Change change) {
         Set<Precondition> all = new LinkedHashSet<>(change.preconditions());
-        all.addAll(required);
+        required.forEach(condition -> all.add(relaxed(condition)));
         tables.forEach((name, table) -> {
             if (table.keyChars > MAX_KEY_CHARS_PER_TABLE) {
                 all.add(Precondition.Range.of(name, "", RowFilter.ALL, table.atFirstRead));
@@ -143,6 +144,14 @@ public final class ReadSet {
         // A conditional write already checks its own row.
         change.ops().forEach(op -> all.remove(new Precondition.Version(op.table(), op.key(), op.expected())));
         return change.withPreconditions(List.copyOf(all));
+    }
+
+    private Precondition relaxed(Precondition condition) {
+        return condition instanceof Precondition.Version row
+                        && row.version() != Change.ABSENT
+                        && row.table().equals(contendedTable)
+                ? new Precondition.Exists(row.table(), row.key())
+                : condition;
     }
 
     /** Returns whether the thread is making a decision. Frequent reads ask this before they build a precondition. */
@@ -166,6 +175,17 @@ public final class ReadSet {
         ReadSet current = CURRENT.get();
         if (current != null && current.attempt <= UNCONTENDED_ATTEMPTS) {
             current.required.add(condition);
+        }
+    }
+
+    /**
+     * After the first attempts, the rows of this table whose versions were {@linkplain #require required} must only still
+     * exist. The conditions of {@link #requireUnlessContended} apply.
+     */
+    public static void tolerateWritesIfContended(String table) {
+        ReadSet current = CURRENT.get();
+        if (current != null && current.attempt > UNCONTENDED_ATTEMPTS) {
+            current.contendedTable = table;
         }
     }
 

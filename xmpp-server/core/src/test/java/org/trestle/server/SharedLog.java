@@ -145,6 +145,17 @@ public final class SharedLog {
         }
     }
 
+    /** The first command of a stalled node reaches the log. Those that its result causes wait again. */
+    public void releaseFirst(NodeId node) {
+        synchronized (lock) {
+            List<Held> waitingCommands = stalled.remove(node);
+            Held first = waitingCommands.remove(0);
+            CompletionStage<byte[]> result = end(node).submit(first.command);
+            stalled.put(node, waitingCommands);
+            result.thenAccept(first.result::complete);
+        }
+    }
+
     /**
      * Commits the only waiting command of a stalled node. The other nodes apply it at once, as a leader does before its
      * followers. The stalled node applies it and receives the result when the returned task runs.

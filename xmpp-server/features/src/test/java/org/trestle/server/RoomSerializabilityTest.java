@@ -1,14 +1,17 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.trestle.server.RoomClients.MUC;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -117,6 +120,44 @@ final class RoomSerializabilityTest {
             concurrently(requests);
             assertEquals(requests.size(), cluster.log().size() - entries, requests::toString);
         }
+    }
+
+    /** A moderator who admits everybody from a lobby writes the room once per person, while the first ones are joining. */
+    @Test
+    void aJoinSucceedsWhileTheAffiliationsOfOthersKeepChanging() throws Exception {
+        joinWhile(this::addMember);
+
+        assertEquals("[]", awaitErrors(bob));
+        assertEquals("bob PARTICIPANT true", withState(new TreeMap<>()).get(bob.jid.toString()));
+    }
+
+    @Test
+    void aBanTakesEffectOnAJoinThatHasStoppedCheckingTheRoom() throws Exception {
+        joinWhile(conflicts -> conflicts < 4 ? addMember(conflicts) : affiliateBob("outcast"));
+        cluster.timers.advance(Duration.ofSeconds(2));
+
+        RoomFixture.upTo(bob, each -> each.content().xml().contains("code='301'"));
+        cluster.settle();
+        assertFalse(withState(new TreeMap<>()).containsKey(bob.jid.toString()));
+    }
+
+    private Request addMember(int number) {
+        return iq(owner, RoomFixture.admin("<item jid='user" + number + "@example.org' affiliation='member'/>"));
+    }
+
+    /** Lets one request overtake each attempt to commit a join. */
+    private void joinWhile(IntFunction<Request> overtaking) throws Exception {
+        open(List.of());
+        TestCluster.Node node = cluster.node(1);
+        cluster.log().stall(node.id);
+        join(bob, "bob").send.accept(bob);
+        cluster.settle();
+        for (int conflicts = 0; cluster.log().held(node.id) > 0; conflicts++) {
+            serially(List.of(overtaking.apply(conflicts)));
+            cluster.log().releaseFirst(node.id);
+            cluster.settle();
+        }
+        cluster.log().release(node.id);
     }
 
     private void assertSerializable(List<Request> setup, Request... requests) throws Exception {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.HistoryRequest;
 import org.trestle.feature.muc.model.LiveRoom;
@@ -76,6 +77,8 @@ public final class RoomPresenceHandler {
                 throw new RoomException(store.rules(live).refusal(live.address(), presence, refused.error()));
             }
         }
+        // A change of the room that concerns this occupant also writes the occupant's row.
+        ReadSet.tolerateWritesIfContended(Room.TABLE);
         Occupant present = known.with(presenceContent(live, presence));
         if (!nick.equals(known.nick())) {
             return rename(live, known, present.withNickname(nick), origin);
@@ -170,6 +173,11 @@ public final class RoomPresenceHandler {
         Role role = holder == null
                 ? room.affiliation(from).defaultRole(room.config().moderated())
                 : holder.role();
+        if (role != Role.MODERATOR) {
+            // Each new member rewrites the room, so admitting a whole lobby could keep its joins from committing.
+            // The room's maintenance removes an occupant that has been banned meanwhile.
+            ReadSet.tolerateWritesIfContended(Room.TABLE);
+        }
         store.put(
                 change,
                 live,
