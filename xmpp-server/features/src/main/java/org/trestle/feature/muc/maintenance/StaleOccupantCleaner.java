@@ -95,6 +95,11 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
             @Override
             public void onJoined(BareJid room, Occupant occupant, boolean isHere) {
                 LiveRoom live = store.at(room);
+                if (store.departures().contains(occupant.session(), room)) {
+                    timers.after(
+                            jitter(),
+                            () -> remove(live, occupant.session(), List.of(), now -> hasJoinedLate(now, occupant)));
+                }
                 Room known = live.room();
                 if (known != null && !known.admits(occupant.jid())) {
                     removeUnadmitted(live);
@@ -279,7 +284,9 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
                             && delivery.connectors().isAlive(session)));
             removeUnadmitted(live);
             for (Occupant each : live.occupants()) {
-                if (!isConnected(live, each)) {
+                if (hasJoinedLate(live, each)) {
+                    remove(live, each.session(), List.of(), now -> hasJoinedLate(now, each));
+                } else if (!isConnected(live, each)) {
                     if (++removals <= MAX_REMOVALS_PER_PASS) {
                         remove(live, each.session());
                     }
@@ -300,6 +307,15 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
     private boolean isOutOfReach(LiveRoom live, Occupant occupant) {
         return cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS
                 && !reach.mayReach(occupant.jid(), live.address());
+    }
+
+    /** Returns whether a client's previous node has committed a join after the client had resent it elsewhere, and left again. */
+    private boolean hasJoinedLate(LiveRoom live, Occupant occupant) {
+        String session = occupant.session();
+        // The numbers of other senders may start over with a new stream.
+        return store.departures().covers(session, live.address(), live.lastPresenceNumber(session))
+                && cluster.directory().bindings(occupant.jid().bare().toString()).stream()
+                        .anyMatch(each -> each.session().equals(session));
     }
 
     private boolean isConnected(LiveRoom live, Occupant occupant) {

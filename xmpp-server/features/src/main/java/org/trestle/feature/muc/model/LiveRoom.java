@@ -289,6 +289,12 @@ public final class LiveRoom {
         return known != null && known.containsPresence(number);
     }
 
+    /** Returns the sequence number of the session's last presence in this room, or 0 if none is known. */
+    public int lastPresenceNumber(String session) {
+        RecentMessages known = recentMessages.get(session);
+        return known == null ? 0 : known.lastPresenceNumber();
+    }
+
     /** Records that an occupant's session has resumed on another node. */
     public void sessionMoved(String session) {
         recentMessages.computeIfAbsent(session, user -> new RecentMessages()).sessionMoved();

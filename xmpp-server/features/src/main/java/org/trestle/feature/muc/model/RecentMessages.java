@@ -132,4 +132,8 @@ final class RecentMessages {
         int oldest = (int) numbers.oldest();
         return numbers.contains(number) || (oldest != 0 && number - oldest < 0);
     }
+
+    int lastPresenceNumber() {
+        return presenceNumber;
+    }
 }

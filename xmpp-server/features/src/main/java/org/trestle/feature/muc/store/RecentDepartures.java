@@ -20,6 +20,10 @@ public final class RecentDepartures {
         numbers.put(new Key(session, room), number);
     }
 
+    public boolean contains(String session, BareJid room) {
+        return numbers.containsKey(new Key(session, room));
+    }
+
     /** Returns whether the session has left the room with this stanza or a later one. Numbers wrap around. */
     public boolean covers(String session, BareJid room, int number) {
         Integer departure = numbers.get(new Key(session, room));
