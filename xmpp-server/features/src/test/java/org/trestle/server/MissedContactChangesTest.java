@@ -1,6 +1,8 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -134,6 +136,38 @@ final class MissedContactChangesTest extends PictureFixture {
         Presence late = presence(type, alice.jid.bare(), "outdated").withFrom(bob.jid);
         bob.endpoint().runLater(() -> cluster.node(1).core.router().route(late, bob.endpoint()));
         assertEquals(Map.of(bob.jid, "here"), available(alice));
+    }
+
+    @Test
+    void presenceThatThePreviousNodeWasStillRequestingArrives() throws Exception {
+        Peer carol = cluster.node(2).client("carol", "c");
+        subscribe(carol, bob);
+        status(carol, "here");
+        pass(35);
+        cluster.node(1).dropsFrames = frame -> true;
+        subscribe(alice, bob);
+        assertEquals(Map.of(), available(alice));
+        resumeAlice(false);
+        assertEquals(Map.of(bob.jid, "here"), available(alice));
+    }
+
+    @Test
+    void aJoinThatThePreviousNodeCommitsAfterTheDepartureIsUndone() throws Exception {
+        Jid occupant = Jid.of(RoomClients.ROOM + "/alice");
+        RoomClients.enter(bob, "bob");
+        received(bob);
+        RoomClients.configure(bob);
+        TestCluster.await(alice.safe());
+        cluster.log().stall(cluster.node(0).self());
+        RoomClients.enter(alice, "alice");
+        resumeAlice(false);
+        RoomClients.enter(alice, "alice");
+        send(alice, Presence.of(Presence.Type.UNAVAILABLE, null, occupant));
+        assertEquals(1, received(bob, Presence.Type.UNAVAILABLE).size());
+        cluster.log().release(cluster.node(0).self());
+        assertTrue(available(bob).containsKey(occupant));
+        pass(2);
+        assertFalse(available(bob).containsKey(occupant));
     }
 
     @Test

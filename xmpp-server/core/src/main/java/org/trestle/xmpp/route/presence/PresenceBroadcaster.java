@@ -63,6 +63,9 @@ public final class PresenceBroadcaster
     /** Whether other nodes may have the session's presence. It is then broadcast even after the last subscriber has left. */
     private static final SessionAttribute<Boolean> ANNOUNCED = SessionAttribute.flag("presence-announced");
 
+    /** Whether the session has got presence from a cache that was being repaired. Its next node then sends everything. */
+    private static final SessionAttribute<Boolean> INCOMPLETE = SessionAttribute.flag("presence-incomplete");
+
     /** A node may have stopped to deliver and replicate presence this long before its sessions are suspended or moved. */
     private static final int REPLAY_TICKS = 30;
 
@@ -103,6 +106,9 @@ public final class PresenceBroadcaster
 
     /** The addresses whose presence has come from a session or a node that the directory did not list for them. */
     private final Set<FullJid> unverified = ConcurrentHashMap.newKeySet();
+
+    /** The local sessions that are {@link #INCOMPLETE}. */
+    private final Set<ClientSession> awaitingRepair = ConcurrentHashMap.newKeySet();
 
     /** The local sessions whose last broadcast has not reached every node. */
     private final Set<String> unsent = ConcurrentHashMap.newKeySet();
@@ -457,10 +463,16 @@ public final class PresenceBroadcaster
             now = cache.sequence();
             move = moves.get(session.id());
         }
+        boolean isIncomplete = session.get(INCOMPLETE);
+        if (isIncomplete) {
+            awaitingRepair.add(session);
+        }
         if (lacksDepartures) {
             watcher.startOver(now);
         } else if (isEnabled()) {
-            long after = !hasMoved || move == null || session.get(PresenceWatcher.BEHIND) ? 0 : move.replayAfter;
+            long after = !hasMoved || move == null || isIncomplete || session.get(PresenceWatcher.BEHIND)
+                    ? 0
+                    : move.replayAfter;
             watcher.start(after, hasMoved ? after : now, now);
         }
     }
@@ -470,6 +482,9 @@ public final class PresenceBroadcaster
         PresenceWatcher watcher = watcherOf(session);
         if (watcher != null) {
             watcher.stop();
+            if (awaitingRepair.remove(session) && !session.isClosed()) {
+                session.set(INCOMPLETE, false);
+            }
             synchronized (lock) {
                 List<PresenceWatcher> others = new ArrayList<>(watchersOf(session));
                 others.remove(watcher);
@@ -513,7 +528,7 @@ public final class PresenceBroadcaster
         if (watcherOf(session) != null
                 && isSubscriber(contact, session.address().bareJid())) {
             cache.of(contact).stream().filter(PresenceChange::isAvailable).forEach(each -> send(session, each, false));
-            requestMissing(contact);
+            requestMissing(contact, session);
         }
     }
 
@@ -614,12 +629,19 @@ public final class PresenceBroadcaster
     }
 
     @Override
-    public void requestMissing(BareJid account) {
+    public void requestMissing(BareJid account, ClientSession recipient) {
         for (Binding binding : directory.bindings(account.toString())) {
             if (SessionAvailabilityCodec.isAvailable(binding) && !isCached(account, binding)) {
                 request(account.withResource(binding.resource()), binding);
             }
         }
+        if (isRepairing() && awaitingRepair.add(recipient)) {
+            recipient.set(INCOMPLETE, true);
+        }
+    }
+
+    private boolean isRepairing() {
+        return !requested.isEmpty() || !unverified.isEmpty();
     }
 
     @Override
@@ -676,6 +698,9 @@ public final class PresenceBroadcaster
             withdrawn.values().removeIf(tick -> ticks - tick > PresenceCache.RETENTION_TICKS);
             expireDepartures();
         }
+        if (!isRepairing()) {
+            awaitingRepair.forEach(session -> session.runLater(() -> markComplete(session)));
+        }
         if (repeatsRequests) {
             requested.forEach(this::repeatRequest);
         }
@@ -686,6 +711,12 @@ public final class PresenceBroadcaster
         if (!unverified.isEmpty()) {
             List<FullJid> addresses = List.copyOf(unverified);
             cluster.tables().barrier().thenRunAsync(() -> addresses.forEach(this::verify), link.loop());
+        }
+    }
+
+    private void markComplete(ClientSession session) {
+        if (!isRepairing() && awaitingRepair.remove(session)) {
+            session.set(INCOMPLETE, false);
         }
     }
 

@@ -31,7 +31,7 @@ final class PresenceWatcher implements PacedOutput.Source {
         boolean isSubscriber(BareJid account, BareJid watcher);
 
         /** Asks for the presence of those sessions of an account that the cache lacks. */
-        void requestMissing(BareJid account);
+        void requestMissing(BareJid account, ClientSession recipient);
 
         /** @param isLive whether the client gets the presence as it is being broadcast */
         void send(ClientSession session, PresenceChange change, boolean isLive);
@@ -181,7 +181,7 @@ final class PresenceWatcher implements PacedOutput.Source {
             }
         }
         if (checksForMissing) {
-            host.requestMissing(contact);
+            host.requestMissing(contact, session);
         }
     }
 
