@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
@@ -69,6 +70,30 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         loseNode(0);
         assertEquals(List.of(), cluster.node(2).directory.bindings(BOB));
         carol.expectIq(Iq.Type.ERROR, "queued");
+    }
+
+    @Test
+    void aSnapshotThatOvertakesItsMoveCanStillBeHandedOver() throws Exception {
+        String id = enabled(bob);
+        cluster.addNode();
+        loseNode(1);
+        TestCluster.Node previous = cluster.node(2);
+        cluster.settleAll();
+        NodeId standby = previous.standbys.standbyOf(previous.id);
+        cluster.log().lag(standby, true);
+        resumed(bob, 2, id, 0, 0);
+        cluster.settleAll();
+        cluster.log().lag(standby, false);
+
+        CompletableFuture<byte[]> asked = new CompletableFuture<>();
+        previous.answers.put("session-copy", request -> {
+            asked.complete(request);
+            return new CompletableFuture<>();
+        });
+        CompletableFuture<ResumeResult> attempt = bob.resuming(cluster.node(0), newConnection(), id, 0);
+        await(asked);
+        loseNode(2);
+        assertInstanceOf(ResumeResult.Resumed.class, await(attempt));
     }
 
     @Test

@@ -375,6 +375,9 @@ final class ReplicaStore implements SessionReplicas {
     /** Prepares the state of a session that has moved away from this node, for its new node to fetch. */
     void moved(Binding before, SessionMove move) {
         String session = before.session();
+        if (!before.node().equals(cluster.self()) && hasSnapshotAfter(session, move)) {
+            return; // The new node's snapshot has overtaken the log entry, so this move does not outdate the replica.
+        }
         boolean movesFromReplica = before.waiting() && before.node().equals(cluster.self());
         if (!movesFromReplica && departures.containsKey(session) && replicas.containsKey(session)) {
             outdated.add(session); // The replica is still right for the first move, whose new node may have failed.
