@@ -2,9 +2,9 @@ package org.trestle.xmpp.endpoint.duplicate;
 
 import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.stanza.StanzaCodec;
 
 /**
@@ -35,7 +35,7 @@ public final class DuplicateFilter {
     private static final int FORGOTTEN_RANGE = 2;
     private static final int PRESUMED_RANGE = 3;
 
-    private final Map<String, ReceivedNumbers> bySender = new LinkedHashMap<>(4, 0.75f, true);
+    private final Map<String, ReceivedNumbers> bySender = BoundedMap.lru(MAX_SENDERS);
     private long numberBytes;
 
     /** Records a sequence number. Errors come from different recipients, so they are never late. */
@@ -94,9 +94,9 @@ public final class DuplicateFilter {
     }
 
     private void put(String sender, ReceivedNumbers numbers) {
+        evictBeyond(MAX_SENDERS - 1); // The map would evict a sender without updating the footprint.
         bySender.put(sender, numbers);
         numberBytes += numbers.footprint();
-        evictBeyond(MAX_SENDERS);
     }
 
     /** Forgets all but the most recently used senders. */
