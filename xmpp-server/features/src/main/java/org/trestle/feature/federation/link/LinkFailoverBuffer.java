@@ -1,7 +1,9 @@
 package org.trestle.feature.federation.link;
 
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -14,6 +16,12 @@ import org.trestle.protocol.stanza.StanzaError;
  * loop.
  */
 final class LinkFailoverBuffer {
+    private record StanzaKey(String sequenceId, int number, long logIndex) {
+        static StanzaKey of(QueuedStanza stanza) {
+            return new StanzaKey(stanza.sequenceId(), stanza.number(), stanza.logIndex());
+        }
+    }
+
     private final OutboundLinkDependencies services;
 
     /**
@@ -22,6 +30,7 @@ final class LinkFailoverBuffer {
      */
     private final StanzaBuffer returned;
 
+    private final Map<StanzaKey, QueuedStanza> returnedByKey = new HashMap<>();
     private final StanzaBuffer waiting;
 
     /** The futures that defer the acknowledgements of the buffered stanzas. */
@@ -46,10 +55,17 @@ final class LinkFailoverBuffer {
         }
     }
 
+    /** Keeps one copy of a stanza. Both the bus and the forwarder return it, which would double it at every attempt. */
     void addReturned(QueuedStanza stanza, @Nullable CompletableFuture<Void> handled) {
-        returned.add(stanza);
+        QueuedStanza known = returnedByKey.putIfAbsent(StanzaKey.of(stanza), stanza);
+        if (known == null) {
+            returned.add(stanza);
+        }
         if (handled != null) {
-            deferredAcks.put(stanza, handled);
+            CompletableFuture<Void> earlier = deferredAcks.putIfAbsent(known == null ? stanza : known, handled);
+            if (earlier != null) {
+                earlier.thenRun(() -> complete(handled));
+            }
         }
     }
 
@@ -77,6 +93,7 @@ final class LinkFailoverBuffer {
             Predicate<QueuedStanza> condition, BiConsumer<QueuedStanza, @Nullable CompletableFuture<Void>> handler) {
         for (StanzaBuffer buffer : List.of(returned, waiting)) {
             for (QueuedStanza stanza : buffer.removeWhile(condition)) {
+                returnedByKey.remove(StanzaKey.of(stanza), stanza);
                 handler.accept(stanza, deferredAcks.remove(stanza));
             }
         }

@@ -35,7 +35,7 @@ final class QueuedStanzaTest {
     }
 
     @Test
-    void aLinkResendsAStanzaThatWasReturnedLateBeforeNewerOnes() {
+    void aLinkResendsAStanzaThatWasReturnedLateOnceAndBeforeNewerOnes() {
         // The buffer uses only the budget.
         Cluster cluster = (Cluster) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Cluster.class}, (proxy, method, arguments) -> null);
@@ -44,7 +44,9 @@ final class QueuedStanzaTest {
                 new OutboundLinkDependencies(null, cluster, null, budget, null, null, new Random(1)));
         CompletableFuture<Void> acknowledged = new CompletableFuture<>();
         buffer.add(of("a", 3), null);
+        buffer.addReturned(of("a", 2), null);
         buffer.addReturned(of("a", 2), acknowledged);
+        buffer.addReturned(of("a", 2), null);
         buffer.addReturned(of("a", 1), null);
 
         List<Integer> sent = new ArrayList<>();
