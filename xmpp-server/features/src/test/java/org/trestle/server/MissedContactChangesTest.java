@@ -171,6 +171,21 @@ final class MissedContactChangesTest extends PictureFixture {
     }
 
     @Test
+    void anApprovalThatWasCommittedButNotSentReachesItsRecipient() throws Exception {
+        Peer bridge = cluster.node(2).component("cb1");
+        send(bridge, Presence.of(Presence.Type.SUBSCRIBE, null, alice.jid.bare()));
+        Presence approval = Presence.of(Presence.Type.SUBSCRIBED, null, bridge.jid);
+        received(alice);
+        cluster.node(0).dropsFrames = frame -> true;
+        send(alice, approval);
+        loseNode(0);
+        assertEquals(List.of(), received(bridge));
+        resumeAlice(false);
+        send(alice, approval);
+        assertEquals(1, received(bridge, Presence.Type.SUBSCRIBED).size());
+    }
+
+    @Test
     void aSecondDeviceGetsThePresenceOfOneThatWasMoving() throws Exception {
         loseNode(0);
         Peer desk = cluster.node(1).client("alice", "desk");

@@ -211,6 +211,14 @@ final class SubscriptionRules implements PresenceRules {
         finish(session, stamped, changed, draft -> {
             if (draft.refusal() == null) {
                 draft.onward().forEach(stanza -> router.route(stanza, session));
+                if (other == null
+                        && draft.onward().isEmpty()
+                        && session.hasMigrated()
+                        && (wasSubscriber.get() || sent.type() == Presence.Type.UNSUBSCRIBED)) {
+                    // The previous node may have failed after the commit. The contact ignores a duplicate.
+                    router.route(stamped, session);
+                    return changes.afterApproval(session, account, to);
+                }
                 return gains(wasSubscriber.get(), draft, to) ? changes.afterApproval(session, account, to) : DONE;
             }
             if (!session.willResend()) {
