@@ -18,6 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.feature.federation.policy.DomainPair;
 import org.trestle.feature.federation.policy.FederationLimit;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.server.FederatedNetwork.Site;
 
 /** Tests what users of two federated clusters can do with each other. The tests share the clusters, and use their own users. */
@@ -93,6 +95,28 @@ final class FederationTest {
                 dave.until("<presence from=.carol@a.test/r.");
             }
         }
+    }
+
+    @Test
+    void presenceThatAnotherNodePassesOnLateIsFollowedByTheCurrentOne() throws Exception {
+        try (Wire ines = a.available(1, "ines9");
+                Wire omar = b.available(0, "omar9")) {
+            omar.send("<presence to='ines9@a.test' type='subscribe'/>");
+            ines.until("type=.subscribe.");
+            ines.send("<presence to='omar9@b.test' type='subscribed'/><presence><status>current</status></presence>");
+            omar.until("<status>current<");
+            passOnLate(Presence.Type.UNAVAILABLE);
+            omar.until("type=.unavailable.*<status>current<");
+            ines.send("<presence type='unavailable'><status>gone</status></presence>");
+            omar.until("<status>gone<");
+            passOnLate(Presence.Type.AVAILABLE);
+            omar.until("<presence .*<presence [^>]*type=.unavailable");
+        }
+    }
+
+    private void passOnLate(Presence.Type type) {
+        Presence late = Presence.of(type, Jid.of("ines9@a.test/r"), Jid.of("omar9@b.test"));
+        a.cluster.loop().execute(() -> a.servers.get(2).core().router().route(late, null));
     }
 
     private void createAccount(String name) throws Exception {

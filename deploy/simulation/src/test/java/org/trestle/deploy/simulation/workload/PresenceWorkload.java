@@ -88,8 +88,10 @@ final class PresenceWorkload {
     void prepare() {
         for (String account : accounts) {
             subscribe(anyClient(), account);
-            if (component != null && world.chance(60)) {
-                subscribe(component, account);
+            for (Peer outsider : peers) {
+                if ((outsider == component || outsider.cluster != cluster) && world.chance(60)) {
+                    subscribe(outsider, account);
+                }
             }
         }
         for (Client visitor : visitors) {

@@ -37,6 +37,7 @@ final class LinkSender {
     private final DomainPair pair;
     private final OutboundQueue queue;
     private final QueueReplicator replicator;
+    private final LatePresenceCorrector latePresence;
     private final LinkProgress progress;
     private final BooleanSupplier keptAlive;
     private final Supplier<@Nullable OutboundStream> reverseStream;
@@ -70,6 +71,7 @@ final class LinkSender {
         this.keptAlive = keptAlive;
         this.reverseStream = reverseStream;
         this.replicator = new QueueReplicator(services, pair, queue);
+        this.latePresence = new LatePresenceCorrector(services, queue.presences());
         this.progress = new LinkProgress(pair, queue.stanzas(), services.federation.nanos());
         replicator.resynchronize();
     }
@@ -84,6 +86,7 @@ final class LinkSender {
             services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
             progress.bounced(1);
         } else {
+            latePresence.check(stanza);
             replicator.append(stanza);
             if (writer != null) {
                 writer.add(stanza);

@@ -84,7 +84,7 @@ final class OutboundQueue {
     void append(QueuedStanza stanza) {
         stanzas.add(stanza);
         if (!stanza.isFromLog() && stanza.stanza() instanceof Presence presence) {
-            presences.track(presence);
+            presences.track(presence, stanza.sequenceId());
         }
     }
 

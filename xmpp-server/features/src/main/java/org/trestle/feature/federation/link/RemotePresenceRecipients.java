@@ -1,10 +1,8 @@
 package org.trestle.feature.federation.link;
 
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BudgetShares;
 import org.trestle.base.budget.Principal;
@@ -20,7 +18,9 @@ import org.trestle.protocol.stanza.Presence;
 final class RemotePresenceRecipients {
     private static final int ENTRY_BYTES = 160;
 
-    private final Map<FullJid, Set<Jid>> recipients = new HashMap<>();
+    /** For each sender and recipient, the sequence ID of the last presence, which identifies the node that has routed it. */
+    private final Map<FullJid, Map<Jid, String>> recipients = new HashMap<>();
+
     private final BudgetShares budget;
 
     RemotePresenceRecipients(BudgetShares budget) {
@@ -40,16 +40,16 @@ final class RemotePresenceRecipients {
      * Adds the recipient of an outbound available presence to the tracked addresses, or removes that of an unavailable
      * presence.
      */
-    void track(Presence presence) {
+    void track(Presence presence, String sequenceId) {
         Jid to = presence.to();
         if (!(presence.from() instanceof FullJid from) || to == null) {
             return;
         }
         if (presence.type() == Presence.Type.AVAILABLE) {
-            add(from, to);
+            add(from, to, sequenceId.intern());
         } else if (presence.type() == Presence.Type.UNAVAILABLE) {
-            Set<Jid> known = recipients.get(from);
-            if (known != null && known.remove(to)) {
+            Map<Jid, String> known = recipients.get(from);
+            if (known != null && known.remove(to) != null) {
                 budget.release(payer(from), bytes(to));
                 if (known.isEmpty()) {
                     recipients.remove(from);
@@ -63,19 +63,36 @@ final class RemotePresenceRecipients {
      * budget for federation queues is half used, because the second half is reserved for stanzas.
      */
     void add(FullJid from, Jid to) {
+        add(from, to, "");
+    }
+
+    private void add(FullJid from, Jid to, String sequenceId) {
+        Map<Jid, String> known = recipients.get(from);
+        if (known != null && known.replace(to, sequenceId) != null) {
+            return;
+        }
         if (!budget.budget().admits(bytes(to), Priority.UNAUTHENTICATED) || !budget.admits(payer(from), bytes(to))) {
             budget.budget().recordRefusal();
-        } else if (recipients.computeIfAbsent(from, first -> new HashSet<>(2)).add(to)) {
+        } else {
+            recipients.computeIfAbsent(from, first -> new HashMap<>(2)).put(to, sequenceId);
             budget.acquire(payer(from), bytes(to));
         }
     }
 
     boolean contains(FullJid from, @Nullable Jid to) {
-        return to != null && recipients.getOrDefault(from, Set.of()).contains(to);
+        return to != null && recipients.getOrDefault(from, Map.of()).containsKey(to);
+    }
+
+    /** Returns whether the recipient has presence from another sequence, whose order relative to this one is unknown. */
+    boolean hasOtherSequence(FullJid from, Jid to, String sequenceId) {
+        return !recipients
+                .getOrDefault(from, Map.of())
+                .getOrDefault(to, sequenceId)
+                .equals(sequenceId);
     }
 
     List<Jid> recipientsOf(FullJid from) {
-        return List.copyOf(recipients.getOrDefault(from, Set.of()));
+        return List.copyOf(recipients.getOrDefault(from, Map.of()).keySet());
     }
 
     List<FullJid> senders() {
@@ -87,7 +104,7 @@ final class RemotePresenceRecipients {
     }
 
     void clear() {
-        recipients.forEach((from, all) -> all.forEach(to -> budget.release(payer(from), bytes(to))));
+        recipients.forEach((from, all) -> all.keySet().forEach(to -> budget.release(payer(from), bytes(to))));
         recipients.clear();
     }
 }
