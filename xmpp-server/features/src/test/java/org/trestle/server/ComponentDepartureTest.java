@@ -121,6 +121,20 @@ final class ComponentDepartureTest extends PictureFixture {
     }
 
     @Test
+    void aResentJoinAfterAnAcknowledgedLogoutIsADuplicate() throws Exception {
+        String id = enabled(alice);
+        send(alice, JOIN);
+        send(alice, LOGOUT);
+        pass(2);
+        TestCluster.await(alice.safe());
+        cluster.node(0).barriersBlocked = true;
+        send(alice, JOIN);
+        loseNode(0);
+        send(resumed(alice, 1, id, received(alice).size(), 2), JOIN);
+        assertEquals(2, received(bridge, Presence.Type.AVAILABLE).size());
+    }
+
+    @Test
     void aResentLogoutDoesNotUndoALaterJoin() throws Exception {
         String id = enabled(alice);
         send(alice, JOIN);

@@ -62,6 +62,7 @@ public final class SessionPresence {
     /** Whether the client has sent unavailable presence with content, such as a status text. */
     private boolean hasSentFarewell;
 
+    private boolean hasWithdrawnSinceMove;
     private boolean carbons;
 
     SessionPresence(ClientSession session, Sessions sessions) {
@@ -158,7 +159,7 @@ public final class SessionPresence {
             directed.add(to);
             session.replicateState();
         }
-        if (session.hasMigrated() && session.get(WITHDRAWN).lines().anyMatch(to.toString()::equals)) {
+        if (hasWithdrawnSinceMove && session.get(WITHDRAWN).lines().anyMatch(to.toString()::equals)) {
             // A resent broadcast may have undone the first copy, so this one must not count as a duplicate.
             session.context().router().route(sent.withFrom(session.address()), session);
         } else {
@@ -278,6 +279,7 @@ public final class SessionPresence {
 
     /** Keeps the earlier addresses too, as far as they fit, because the client may resend several broadcasts. */
     private void rememberWithdrawn() {
+        hasWithdrawnSinceMove = session.hasMigrated();
         if (session.isResumable() && !directed.isEmpty()) {
             session.set(
                     WITHDRAWN,
