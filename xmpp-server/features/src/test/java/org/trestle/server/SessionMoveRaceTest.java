@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.trestle.server.TestCluster.await;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -94,6 +95,28 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         await(asked);
         loseNode(2);
         assertInstanceOf(ResumeResult.Resumed.class, await(attempt));
+    }
+
+    @Test
+    void aStanzaWaitsForAMoveThatTakesEffectAfterItsTimeout() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(2);
+        cluster.log().stall(next.id);
+        CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
+        awaitSubmitted(next);
+        cluster.log().timeOut(next.id);
+        assertInstanceOf(ResumeResult.NotNow.class, await(attempt));
+        Runnable apply = cluster.log().commitBeforeSubmitterApplies(next.id);
+        chat(alice, bob.jid.toString(), "<body>early</body><no-store xmlns='urn:xmpp:hints'/>");
+        cluster.settleAll();
+        assertNull(alice.next());
+
+        apply.run();
+        byte[] session = next.directory.bindings(BOB).get(0).session().getBytes(StandardCharsets.UTF_8);
+        TestCluster.awaitCondition(
+                "the session is restored",
+                () -> await(next.answers.get("session-has").apply(session))[0] == 1);
+        resumed(bob, 0, id, 0, 0).expectMessage("early");
     }
 
     @Test

@@ -13,10 +13,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
@@ -198,12 +200,27 @@ final class SessionMigration implements RemoteResumption {
                 // Queued behind the registration on the loop. Otherwise a change of standby could miss the session.
                 .whenComplete((restore, failed) -> session.runLater(() -> {
                     incoming.remove(session.id());
-                    endpoints.setExpected(session.id(), false);
+                    stopExpecting(knownBinding, failed);
                     ResumeResult outcome = restore == null ? failed(session, failed) : restored(session, restore);
                     sessions.sessionContext().failover().releaseBuffered(knownBinding);
                     result.complete(outcome);
                 }));
         return result;
+    }
+
+    /** A move that has timed out may still take effect, and other nodes then send its stanzas here before this one knows. */
+    private void stopExpecting(Binding binding, @Nullable Throwable failure) {
+        if (failure != null && FailureCauses.cause(failure) instanceof CommandInFlightException inFlight) {
+            cluster.bus().keepAtSendersUntil(inFlight.result());
+            inFlight.result().whenComplete((result, failed) -> {
+                if (!isIncoming(binding.session())) {
+                    endpoints.setExpected(binding.session(), false);
+                    sessions.sessionContext().failover().releaseBuffered(binding);
+                }
+            });
+        } else {
+            endpoints.setExpected(binding.session(), false);
+        }
     }
 
     private ResumeResult restored(ClientSession session, Runnable restore) {
