@@ -106,6 +106,16 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         awaitSubmitted(next);
         cluster.log().timeOut(next.id);
         assertInstanceOf(ResumeResult.NotNow.class, await(attempt));
+        // A later attempt that the client gives up must not end the wait for the first one.
+        var hostsSession = cluster.node(1).answers.get("session-has");
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        cluster.node(1).answers.put("session-has", request -> answer);
+        Peer abandoned = newConnection();
+        CompletableFuture<ResumeResult> second = bob.resuming(next, abandoned, id, 0);
+        abandoned.breakConnection();
+        answer.complete(new byte[] {1});
+        assertInstanceOf(ResumeResult.NotNow.class, await(second));
+        cluster.node(1).answers.put("session-has", hostsSession);
         Runnable apply = cluster.log().commitBeforeSubmitterApplies(next.id);
         chat(alice, bob.jid.toString(), "<body>early</body><no-store xmlns='urn:xmpp:hints'/>");
         cluster.settleAll();

@@ -70,6 +70,9 @@ final class SessionMigration implements RemoteResumption {
     private final HandoverFallback fallback;
     private final Map<String, IncomingSession> incoming = new ConcurrentHashMap<>();
 
+    /** The number of each session's moves to this node that have timed out, and may still take effect. */
+    private final Map<String, Integer> timedOutMoves = new ConcurrentHashMap<>();
+
     SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints, SessionReplicator replicator) {
         this.sessions = sessions;
         this.cluster = cluster;
@@ -212,13 +215,16 @@ final class SessionMigration implements RemoteResumption {
     private void stopExpecting(Binding binding, @Nullable Throwable failure) {
         if (failure != null && FailureCauses.cause(failure) instanceof CommandInFlightException inFlight) {
             cluster.bus().keepAtSendersUntil(inFlight.result());
+            timedOutMoves.merge(binding.session(), 1, Integer::sum);
             inFlight.result().whenComplete((result, failed) -> {
-                if (!isIncoming(binding.session())) {
+                Integer others = timedOutMoves.computeIfPresent(
+                        binding.session(), (session, count) -> count > 1 ? count - 1 : null);
+                if (others == null && !isIncoming(binding.session())) {
                     endpoints.setExpected(binding.session(), false);
                     sessions.sessionContext().failover().releaseBuffered(binding);
                 }
             });
-        } else {
+        } else if (!timedOutMoves.containsKey(binding.session())) {
             endpoints.setExpected(binding.session(), false);
         }
     }
