@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,12 +34,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 import org.trestle.deploy.OfficeDevice.Mechanism;
 
 /**
  * One day of a company whose 1,000 people and their guests share one address, on three nodes with the default limits. Devices
  * retry old passwords, people open outdated links, an employee is dismissed, and the leader is killed. Nobody legitimate is
- * refused, no guest receives anything about a person outside its call, and guessing stays slow.
+ * refused, no guest receives anything about a person outside its call, and guessing stays slow. Further colleagues
+ * have accounts from single sign-on and from LDAP, and some guests come through an edge.
  */
 @Tag("system")
 @Tag("alone")
@@ -48,6 +51,7 @@ final class CompanyDayIT {
     private static final int GUESTS_PER_MEETING = 5;
     private static final int OLD_PHONES = PEOPLE / 10;
     private static final int MISCONFIGURED_DEVICES = 15;
+    private static final int PEOPLE_PER_ACCOUNT_SOURCE = 30;
     private static final int CONCURRENT_PEOPLE = 16;
     private static final String DOMAIN = TestCluster.DOMAIN;
     private static final String CALLS = "urn:trestle:calls:0";
@@ -58,6 +62,7 @@ final class CompanyDayIT {
 
     private final TestResources closing = new TestResources();
     private final List<OfficeDevice> staff = new ArrayList<>();
+    private final List<OfficeDevice> externalAccounts = new ArrayList<>();
     private final List<OfficeDevice> outdatedDevices = new ArrayList<>();
     private final List<Meeting> meetings = new ArrayList<>();
     private final List<NodeProcess> running = new ArrayList<>();
@@ -65,6 +70,7 @@ final class CompanyDayIT {
     private final Map<OfficeDevice, String> inCall = new ConcurrentHashMap<>();
     private final AtomicInteger reconnections = new AtomicInteger();
     private TestCluster cluster;
+    private EdgeProcess edge;
     private Meeting reception;
 
     private record Meeting(String callId, String oldLink, String link, OfficeDevice host, List<OfficeDevice> guests) {}
@@ -79,10 +85,12 @@ final class CompanyDayIT {
     }
 
     @Test
-    void nobodyLegitimateIsRefusedAndGuestsLearnNothing() throws Throwable {
+    void nobodyLegitimateIsRefusedAndGuestsLearnNothing(@TempDir Path files) throws Throwable {
+        Programs.need("slapd", "ldapmodify", "glewlwyd", "sqlite3", "openssl", "curl");
         cluster = closing.add(TestCluster.onLoopback());
         phase("setup", this::setUpCompany);
         phase("new passwords", this::changePasswords);
+        phase("single sign-on and LDAP", () -> addExternalAccounts(files));
         phase("arrival", this::arrive);
         phase("meetings", this::meet);
         phase("waiting room", this::waitAtReception);
@@ -106,7 +114,7 @@ final class CompanyDayIT {
                 + Duration.ofNanos(System.nanoTime() - begun).toSeconds() + " s");
     }
 
-    private void setUpCompany() throws IOException {
+    private void setUpCompany() throws Exception {
         int serverPort =
                 Ports.free(1, cluster.nodes().stream().map(NodeProcess::address).toList());
         for (NodeProcess node : cluster.nodes()) {
@@ -137,6 +145,7 @@ final class CompanyDayIT {
         BridgeProcess bridge =
                 closing.add(new BridgeProcess(node(0), "calls", "trestle.bridge.media = mesh", List.of()));
         bridge.start();
+        edge = closing.add(new EdgeProcess(NodeProcess.DISTRIBUTION, node(0)));
         for (int i = 0; i < MEETINGS; i++) {
             meetings.add(addSpace(
                     i,
@@ -175,11 +184,26 @@ final class CompanyDayIT {
         }
     }
 
+    /** Half of the directory's users also have a device with an old password, which no node can know. */
+    private void addExternalAccounts(Path files) throws Exception {
+        CompanyAccountSources sources = new CompanyAccountSources(node(0), files, closing);
+        List<String> users = IntStream.range(PEOPLE, PEOPLE + PEOPLE_PER_ACCOUNT_SOURCE)
+                .mapToObj(CompanyDayIT::name)
+                .toList();
+        sources.addSubsidiary(users, "current");
+        for (String user : users) {
+            externalAccounts.add(device(user, sources.signOn(user), stanza -> !stanza.contains(STATUS)));
+            externalAccounts.add(directoryDevice(user, "current"));
+        }
+        users.subList(0, users.size() / 2).forEach(user -> outdatedDevices.add(directoryDevice(user, "expired")));
+    }
+
     /** All outdated devices try one node five times. */
     private void retryOldPasswords(NodeProcess node) throws Exception {
         inParallel(outdatedDevices.size(), CONCURRENT_PEOPLE, i -> {
             for (int attempt = 0; attempt < 5; attempt++) {
-                Mechanism mechanism = attempt == 0 && i < OLD_PHONES ? Mechanism.TOKEN : withPassword(i);
+                Mechanism mechanism =
+                        attempt == 0 && i < OLD_PHONES ? Mechanism.TOKEN : withPassword(outdatedDevices.get(i), i);
                 assertNotEquals(
                         OfficeDevice.SUCCESS,
                         reconnecting(() -> outdatedDevices.get(i).logIn(node, mechanism)));
@@ -189,8 +213,10 @@ final class CompanyDayIT {
 
     private void arrive() throws Exception {
         retryOldPasswords(cluster.leader());
-        inParallel(PEOPLE, CONCURRENT_PEOPLE, i -> {
-            OfficeDevice person = staff.get(i);
+        List<OfficeDevice> people =
+                Stream.concat(externalAccounts.stream(), staff.stream()).toList();
+        inParallel(people.size(), CONCURRENT_PEOPLE, i -> {
+            OfficeDevice person = people.get(i);
             logIn(person, i);
             person.send("<presence><status>" + STATUS + "</status></presence>");
             assertResult(person.ask("get", DOMAIN, PING));
@@ -209,7 +235,9 @@ final class CompanyDayIT {
                         joinAsGuest(meeting, seat == 0 ? "call=" + meeting.callId() : meeting.link(), i + seat);
                 guest.await("<joined");
                 guest.await(meeting.host().user);
-                allocateRelay(guest);
+                if (!guest.usesEdge()) { // This edge has no relay, and does not offer the inner ones.
+                    allocateRelay(guest);
+                }
                 lookAround(guest);
             }
             allocateRelay(meeting.host());
@@ -254,11 +282,11 @@ final class CompanyDayIT {
         leader.kill();
         retryOldPasswords(node(0));
         List<OfficeDevice> displaced = online.keySet().stream()
-                .filter(device -> leader.equals(online.get(device)))
+                .filter(device -> device.usesEdge() || leader.equals(online.get(device)))
                 .toList();
         inParallel(displaced.size(), displaced.size(), i -> {
             OfficeDevice device = displaced.get(i);
-            Mechanism mechanism = i % 3 == 0 && staff.contains(device) ? Mechanism.TOKEN : withPassword(i);
+            Mechanism mechanism = i % 3 == 0 && staff.contains(device) ? Mechanism.TOKEN : withPassword(device, i);
             assertEquals(OfficeDevice.SUCCESS, reconnecting(() -> device.resume(node(0), mechanism)), device.user);
             online.put(device, node(0));
         });
@@ -291,7 +319,7 @@ final class CompanyDayIT {
         int passcodes = 0;
         for (int i = 0; i < 80; i++) {
             OfficeDevice guesser = device(name(OLD_PHONES + i), "Winter2026", stanza -> true);
-            passwords += guesser.logIn(node(0), withPassword(i)).equals("not-authorized") ? 1 : 0;
+            passwords += guesser.logIn(node(0), withPassword(guesser, i)).equals("not-authorized") ? 1 : 0;
             passcodes += post(node(0), "/api/join", "call=" + evening.callId() + "&passcode=" + i)
                             .startsWith("HTTP/1.1 429")
                     ? 0
@@ -350,7 +378,7 @@ final class CompanyDayIT {
     }
 
     private void logIn(OfficeDevice device, int number) throws Exception {
-        assertEquals(OfficeDevice.SUCCESS, device.logIn(node(number), withPassword(number)), device.user);
+        assertEquals(OfficeDevice.SUCCESS, device.logIn(node(number), withPassword(device, number)), device.user);
         online.put(device, node(number));
     }
 
@@ -391,6 +419,9 @@ final class CompanyDayIT {
         assertStatus(200, answer);
         OfficeDevice guest = device(field(answer, "user").split("@", 2)[0], field(answer, "password"), stanza -> true);
         meeting.guests().add(guest);
+        if (meeting.guests().size() == GUESTS_PER_MEETING) {
+            guest.connectThrough(edge);
+        }
         logIn(guest, number);
         presentTicket(guest, field(answer, "call"), field(answer, "nickname"), field(answer, "ticket"));
         return guest;
@@ -449,7 +480,11 @@ final class CompanyDayIT {
     }
 
     private OfficeDevice device(String user, String password, Predicate<String> isKept) {
-        return closeLater(new OfficeDevice(user, password, isKept));
+        return closeLater(new OfficeDevice(user, DOMAIN, password, isKept));
+    }
+
+    private OfficeDevice directoryDevice(String user, String password) {
+        return closeLater(new OfficeDevice(user, CompanyAccountSources.SUBSIDIARY, password, stanza -> true));
     }
 
     private <T extends AutoCloseable> T closeLater(T opened) {
@@ -470,8 +505,11 @@ final class CompanyDayIT {
         return node(0).command(line.split(" "));
     }
 
-    private static Mechanism withPassword(int number) {
-        return number % 2 == 0 ? Mechanism.PLAIN : Mechanism.SCRAM;
+    /** A directory can check only a plaintext password. */
+    private static Mechanism withPassword(OfficeDevice device, int number) {
+        return number % 2 == 0 || device.domain.equals(CompanyAccountSources.SUBSIDIARY)
+                ? Mechanism.PLAIN
+                : Mechanism.SCRAM;
     }
 
     private static String name(int number) {

@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Hmac;
 import org.trestle.deploy.bench.client.ScramClient;
 
@@ -41,6 +42,7 @@ final class OfficeDevice implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     final String user;
+    final String domain;
     private final String password;
     private final Predicate<String> isKept;
     private final String installation = UUID.randomUUID().toString();
@@ -49,18 +51,29 @@ final class OfficeDevice implements AutoCloseable {
     private String token = "";
     private String sessionId = "";
     private int requests;
+    private @Nullable InetSocketAddress edge;
     private volatile Socket socket = new Socket();
     private Thread reader = new Thread(() -> {});
 
     /** @param isKept selects the stanzas that the device remembers */
-    OfficeDevice(String user, String password, Predicate<String> isKept) {
+    OfficeDevice(String user, String domain, String password, Predicate<String> isKept) {
         this.user = user;
+        this.domain = domain;
         this.password = password;
         this.isKept = isKept;
     }
 
     String jid() {
-        return user + "@" + TestCluster.DOMAIN;
+        return user + "@" + domain;
+    }
+
+    /** Makes all connections go to an edge, which chooses the node. */
+    void connectThrough(EdgeProcess proxy) {
+        edge = proxy.clients();
+    }
+
+    boolean usesEdge() {
+        return edge != null;
     }
 
     /** Starts a session. Returns {@link #SUCCESS} or the SASL condition, and throws if the node ends the connection instead. */
@@ -94,7 +107,7 @@ final class OfficeDevice implements AutoCloseable {
         socket.setSoTimeout((int) TIMEOUT.toMillis());
         socket.setTcpNoDelay(true);
         socket.bind(new InetSocketAddress(ADDRESS, 0));
-        socket.connect(new InetSocketAddress(node.address(), node.clientPort()));
+        socket.connect(usesEdge() ? edge : new InetSocketAddress(node.address(), node.clientPort()));
         ScramClient scram = new ScramClient(user, password, new HashMap<>());
         String initial = switch (mechanism) {
             case PLAIN -> base64("\0" + user + "\0" + password);
@@ -104,7 +117,7 @@ final class OfficeDevice implements AutoCloseable {
                         + new String(
                                 Hmac.of("HmacSHA256", bytes(token), bytes("Initiator")), StandardCharsets.ISO_8859_1));
         };
-        send("<stream:stream to='" + TestCluster.DOMAIN
+        send("<stream:stream to='" + domain
                 + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>"
                 + "<authenticate xmlns='urn:xmpp:sasl:2' mechanism='" + mechanism.saslName + "'><initial-response>"
                 + initial
