@@ -51,15 +51,20 @@ public final class FileRecording<A> {
     private final List<Moment<A>> moments = new ArrayList<>();
     private final List<DiskChange> unflushed = new ArrayList<>();
     private final List<String> trace = new ArrayList<>();
-    private DiskImage flushed;
+    private DiskImage flushed = new DiskImage();
     private A acknowledged;
     private Predicate<String> isIrrelevant = path -> false;
 
-    private FileRecording(Path root, DirectoryObserver observer, A acknowledged) throws IOException {
+    private FileRecording(Path root, DirectoryObserver observer, A acknowledged) {
         this.root = root;
         this.observer = observer;
         this.acknowledged = acknowledged;
-        flushed = new DiskImage().with(observer.changes());
+    }
+
+    /** Other threads wait while the files are first read. Their writes would otherwise be recorded without their flushes. */
+    private synchronized void start() throws IOException {
+        ACTIVE.add(this);
+        flushed = flushed.with(observer.changes());
         addMoment();
     }
 
@@ -68,8 +73,8 @@ public final class FileRecording<A> {
             throws Exception {
         try (DirectoryObserver observer = new DirectoryObserver(Files.createDirectories(root))) {
             FileRecording<A> recording = new FileRecording<>(root, observer, acknowledged);
-            ACTIVE.add(recording);
             try {
+                recording.start();
                 operation.run(recording);
                 recording.observe(null);
             } finally {
