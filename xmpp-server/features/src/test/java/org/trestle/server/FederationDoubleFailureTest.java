@@ -66,6 +66,25 @@ final class FederationDoubleFailureTest {
         network.close();
     }
 
+    @Test
+    void aSubscriptionIsNotAcknowledgedWhileItsLinkHasNoOwner() throws Exception {
+        start(3);
+        network.site("c.test", 1);
+        NodeId node = a.cluster.node(bystander).id;
+        a.cluster.log().stall(node);
+        alice.send("<presence type='subscribe' to='carol@c.test'/>");
+        awaitCondition("the roster is committed", () -> {
+            if (a.cluster.log().held(node) > 0) {
+                a.cluster.log().releaseFirst(node);
+            }
+            return a.cluster.node(bystander).tables.get("of-account.rosters", "alice@a.test") != null;
+        });
+
+        assertEquals("0", alice.send(REQUEST_ACK).until("<a [^>]*h=.(\\d+)").group(1));
+        a.cluster.log().release(node);
+        alice.until("<a [^>]*h=.1");
+    }
+
     private int queuedOn(int node) throws Exception {
         return a.status(node).links().stream()
                 .mapToInt(link -> link.queuedStanzas())

@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Principal;
 import org.trestle.net.peer.ConnectionPeer;
@@ -62,6 +63,12 @@ public interface ConnectedPeer extends StanzaSource, ResumptionHooks {
      * while too many requests are pending.
      */
     void pending(Stanza request, CompletionStage<?> done);
+
+    /**
+     * Returns an executor for the step that follows the commit of the stanza being handled. It must get exactly one task. The
+     * stanza is acknowledged only when what that task routes for the peer would survive a failure of this node.
+     */
+    Executor continuation();
 
     /** Shows in {@code xmpp refusals} that the recipient of this stanza is out of the peer's reach. Thread-safe. */
     void reportRefusal(Stanza stanza, StanzaError error);

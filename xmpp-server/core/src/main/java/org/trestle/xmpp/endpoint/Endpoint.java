@@ -3,8 +3,11 @@ package org.trestle.xmpp.endpoint;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +86,9 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
 
     /** Computed at the first use, so that an idle session does not hold it. A race only computes it twice. */
     private @Nullable Principal principal;
+
+    /** While a {@link #continuation} runs, this collects what the acknowledgement of its stanza must wait for. */
+    private @Nullable List<CompletableFuture<?>> continuationAcks;
 
     protected Endpoint(String id, Priority priority, XmppStream stream, EndpointContext context) {
         this.id = id;
@@ -361,7 +367,28 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
 
     /** Like {@link #deferAckUntil}, for a stanza that is already queued in order, so that later ones need not wait. */
     public final void deferOnlyAckUntil(CompletionStage<?> forwarded) {
-        order().withoutWaiting(() -> deferAckUntil(forwarded));
+        if (continuationAcks == null) {
+            order().withoutWaiting(() -> deferAckUntil(forwarded));
+        } else {
+            continuationAcks.add(forwarded.toCompletableFuture());
+        }
+    }
+
+    @Override
+    public final Executor continuation() {
+        CompletableFuture<Void> safe = new CompletableFuture<>();
+        deferOnlyAckUntil(safe);
+        return task -> runLater(() -> {
+            List<CompletableFuture<?>> awaited = new ArrayList<>();
+            continuationAcks = awaited;
+            try {
+                task.run();
+            } finally {
+                continuationAcks = null;
+                CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
+                        .whenComplete((done, failure) -> safe.complete(null));
+            }
+        });
     }
 
     @Override

@@ -244,7 +244,7 @@ final class SubscriptionRules implements PresenceRules {
             Function<RosterUpdate, CompletionStage<Void>> onward) {
         CompletionStage<Void> finished = changed.exceptionally(
                         failure -> RosterUpdate.refused(StanzaError.of(Condition.INTERNAL_SERVER_ERROR)))
-                .thenComposeAsync(onward, sender::runLater);
+                .thenComposeAsync(onward, sender.continuation());
         sender.pending(stanza, finished);
         sender.deferAckUntil(finished);
     }
