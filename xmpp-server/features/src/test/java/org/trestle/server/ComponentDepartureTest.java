@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 
@@ -102,15 +105,27 @@ final class ComponentDepartureTest extends PictureFixture {
         assertEquals(entries, cluster.log().size(), "an update of the presence needs no commit");
     }
 
-    @Test
-    void theTextOfALogoutReachesBridgesAndContactsOnce() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theTextOfALogoutReachesBridgesAndContactsOnce(boolean isBridgeLoopBusy) throws Exception {
         subscribe(bob, alice);
         status(bob, "here");
         status(alice, "here");
         send(alice, JOIN);
-        cluster.log().stall(cluster.node(0).self());
-        alice.send(LOGOUT).closeStream();
-        cluster.log().release(cluster.node(0).self());
+        CompletableFuture<Void> sessionEnded = new CompletableFuture<>();
+        if (isBridgeLoopBusy) {
+            bridge.loop.execute(sessionEnded::join);
+        }
+        try {
+            cluster.log().stall(cluster.node(0).self());
+            alice.send(LOGOUT).closeStream();
+            cluster.log().release(cluster.node(0).self());
+            TestCluster.awaitCondition(
+                    "the session has ended",
+                    () -> cluster.node(2).directory.binding("alice@trestle.test", "a") == null);
+        } finally {
+            sessionEnded.complete(null);
+        }
         for (Peer peer : List.of(bridge, bob)) {
             assertEquals(
                     List.of("gone home"),

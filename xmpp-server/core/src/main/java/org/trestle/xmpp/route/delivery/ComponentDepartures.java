@@ -37,6 +37,7 @@ final class ComponentDepartures {
         long logIndex;
 
         boolean hasSessionEnded;
+        boolean isDelivered;
 
         /** The connection on this node whose last presence from the sender is unavailable. */
         String deliveredOn = "";
@@ -69,6 +70,7 @@ final class ComponentDepartures {
     void add(PresenceSenderIdentity from, Jid to, long logIndex, boolean hasSessionEnded) {
         synchronized (recent) {
             Departure departure = renew(from.jid(), to);
+            departure.isDelivered &= departure.session.equals(from.session());
             departure.session = from.session();
             departure.logIndex = logIndex;
             departure.hasSessionEnded = hasSessionEnded;
@@ -95,11 +97,23 @@ final class ComponentDepartures {
         }
     }
 
-    /** Returns whether the sender's own last presence on a connection was unavailable. */
-    boolean hasSentUnavailable(Jid from, Jid to, String connection) {
+    /** Returns whether a session's own unavailable presence is still ahead of its departure, and can replace it. */
+    boolean isUndelivered(PresenceSenderIdentity from, Jid to) {
+        synchronized (recent) {
+            Departure departure = find(from.jid(), to);
+            return departure != null && departure.session.equals(from.session()) && !departure.isDelivered;
+        }
+    }
+
+    /** Records the arrival of a departure. Returns false if the sender's own last presence on the connection was unavailable. */
+    boolean onDeparture(Jid from, Jid to, String connection) {
         synchronized (recent) {
             Departure departure = find(from, to);
-            return departure != null && departure.deliveredOn.equals(connection);
+            if (departure == null) {
+                return true;
+            }
+            departure.isDelivered = true;
+            return !departure.deliveredOn.equals(connection);
         }
     }
 

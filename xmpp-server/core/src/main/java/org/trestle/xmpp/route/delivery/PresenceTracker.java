@@ -252,7 +252,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             return true;
         }
         if (ComponentDepartures.isDeparture(envelope)) {
-            return !departures.hasSentUnavailable(from, to, endpoint.id());
+            return departures.onDeparture(from, to, endpoint.id());
         }
         PresenceSenderIdentity sender = senderOf(from, envelope);
         boolean wasTracked = untrack(sender, to, endpoint);
@@ -260,6 +260,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 || isFromRemoteUser(from, envelope)
                 || (!isAvailableAgain(from, watcher(endpoint, to))
                         && (wasTracked
+                                || (presence.payload().length > 0 && departures.isUndelivered(sender, to))
                                 || (envelope.hops() == 0 && envelope.source() != null)
                                 || ledger.isFull(endpoint.audience())));
         if (isNeeded && isComponent(endpoint.audience()) && !sender.session().isEmpty()) {
