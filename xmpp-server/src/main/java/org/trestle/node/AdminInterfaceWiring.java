@@ -121,6 +121,7 @@ final class AdminInterfaceWiring {
                 cluster::serving,
                 () -> !draining.contains(cluster.self()) && !services.service.refusesClients(),
                 () -> cluster.status().clustered(),
+                cluster::isForming,
                 services.service,
                 options.xmpp().limits(),
                 administrators,

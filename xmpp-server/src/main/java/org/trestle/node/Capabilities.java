@@ -262,6 +262,7 @@ public final class Capabilities {
 
             // Diagnostics. The doctor and support bundles cover what is listed above them.
             subsystem(List::of, (node, core) -> core.monitoring.diagnosis.hostChecks()),
+            subsystem(List::of, (node, core) -> core.clusterSecretCheck()),
             subsystem(List::of, (node, core) -> core.monitoring.addresses),
             subsystem(ReachabilityCommands::definitions, (node, core) -> core.monitoring.reachability.commands),
             subsystem(List::of, (node, core) -> core.monitoring.reachability.hostnameChecks),

@@ -31,6 +31,7 @@ import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.certificates.usage.LocalCertificateUses;
 import org.trestle.operations.cluster.ClusterConfig;
+import org.trestle.operations.cluster.ClusterSecretCheck;
 import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.diagnostics.doctor.HostResources;
@@ -241,6 +242,10 @@ final class NodeCore {
     Subsystem pubSubCommands() {
         return new PubSubCommands(
                 cluster, new StoreBackedPubSubAdministration(cluster, runtime.store, timers, services.queryExecutor));
+    }
+
+    Subsystem clusterSecretCheck() {
+        return new ClusterSecretCheck(options.cluster().secret());
     }
 
     MachineCommands machineCommands() {

@@ -119,6 +119,14 @@ final class NodeOptionsTest {
         refuses(
                 "trestle.log.level = loud",
                 "line 1: trestle.log.level = \"loud\", expected error, warn, info, debug or trace");
+        refuses("trestle.cluster.peers = [a, b, c]", "expected trestle.cluster.secret-file as well");
+        refuses("trestle.cluster.secret-file = secret", "expected trestle.cluster.peers as well");
+        for (String peers :
+                List.of("a", "[\"a, b\"]", "[a, \"A:5290\"]", "[\"0.0.0.0\"]", "[\"https://a:1\"]", "[\"\"]")) {
+            refuses(
+                    "trestle.cluster { secret-file = secret, peers = " + peers + " }",
+                    "different host names or addresses");
+        }
         refuses(
                 "trestle.cluster.lease = 2",
                 "trestle.cluster.lease = 2, expected a time with its unit, 5 ms to 300000 ms, such as 500 ms or 2 s");

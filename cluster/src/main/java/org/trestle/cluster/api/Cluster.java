@@ -89,6 +89,14 @@ public interface Cluster {
     boolean serving();
 
     /**
+     * Returns whether this node still has to create or join the cluster of its configured peers. Until then it lacks the
+     * cluster's accounts and keys, and must not judge credentials. This ends when the node {@linkplain #onServing serves}.
+     */
+    default boolean isForming() {
+        return false;
+    }
+
+    /**
      * Returns whether this node's lease is valid according to the clock. Unlike {@link #serving}, the result is also
      * false if the process was paused for longer than its lease and has not fenced itself yet. After such a pause,
      * other nodes may already have taken over this node's sessions.

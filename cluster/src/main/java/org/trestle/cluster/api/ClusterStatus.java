@@ -143,6 +143,11 @@ public record ClusterStatus(
                 clones);
     }
 
+    /** Returns whether this node is in no cluster, and waits for its configured peers. The notice then says why. */
+    public boolean awaitsCluster() {
+        return role == NodeRole.JOINING && !clustered && state != null;
+    }
+
     /** Returns whether this node is a clone of a member that runs elsewhere. */
     public boolean isClone() {
         return clones.stream().anyMatch(clone -> clone.original().equals(self));

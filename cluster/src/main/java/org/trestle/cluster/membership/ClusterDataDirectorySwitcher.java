@@ -18,6 +18,7 @@ import org.trestle.cluster.takeover.TakeoverNotice;
  */
 public final class ClusterDataDirectorySwitcher {
     private static final String BOOTSTRAP_CA_FILE = "founder.pem";
+    private static final String LEFT_MARKER_FILE = "left";
 
     /** The directory of this node's current cluster membership, with its identity, log and member list. */
     public final Path current;
@@ -65,6 +66,15 @@ public final class ClusterDataDirectorySwitcher {
      */
     public boolean isBootstrapping() {
         return Files.exists(current.resolve(BOOTSTRAP_CA_FILE));
+    }
+
+    /** Records that the identity in {@link #next} is the result of leaving a cluster. */
+    void markNextAsLeft() throws IOException {
+        DurableFiles.write(next.resolve(LEFT_MARKER_FILE), new byte[0]);
+    }
+
+    boolean isMarkedAsLeft() {
+        return Files.exists(current.resolve(LEFT_MARKER_FILE));
     }
 
     /** Returns the encoded certificate authority (CA) that {@link #bootstrap} created and saved in a local file. */

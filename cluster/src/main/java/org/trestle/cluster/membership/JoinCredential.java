@@ -4,6 +4,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.cluster.pki.ClusterSecret;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.TlsCredential;
@@ -16,6 +17,9 @@ sealed interface JoinCredential {
 
     /** A certificate from the trust bundle that an operator installed on both nodes. */
     record Trusted(TlsCredential own, TrustBundle bundle) implements JoinCredential {}
+
+    /** The secret of the configured peers, and the CA fingerprint that a peer has reported under that secret. */
+    record Shared(ClusterSecret secret, String caFingerprint) implements JoinCredential {}
 
     /** Returns the invitation ID, or an empty string if there is no invitation. */
     default String invitation() {
@@ -35,6 +39,15 @@ sealed interface JoinCredential {
                     .exceptionallyCompose(failure -> MembershipStepRunner.refuse(FailureCauses.describe(failure)
                             + ". If the address is correct, install a bundle with the certificates of both nodes "
                             + "on both nodes: \"xmpp cluster trust <bundle>\"."));
+        }
+        if (this instanceof Shared shared) {
+            return client.call(
+                    member,
+                    shared.caFingerprint(),
+                    subject,
+                    binding -> new AdmissionProtocol.SignedRequest(
+                                    shared.secret().proveRequest(request, binding), request)
+                            .encode());
         }
         InviteToken token = ((Invited) this).token();
         return client.call(

@@ -1,13 +1,19 @@
 package org.trestle.cluster.membership;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
@@ -55,13 +61,41 @@ final class JoinDataLossCheck {
     CompletionStage<JoinDataLossReport> run(Tables tables, Iterable<String> names) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (String name : names) {
-            if (!name.equals(MembershipMetadataTable.TABLE)
-                    && !name.startsWith(".")
-                    && !TRANSIENT_TABLES.contains(name)) {
+            if (isCompared(name)) {
                 done = done.thenCompose(before -> table(name, enteredRows(tables, name)));
             }
         }
         return done.thenApply(all -> losses);
+    }
+
+    private static boolean isCompared(String table) {
+        return !table.equals(MembershipMetadataTable.TABLE)
+                && !table.startsWith(".")
+                && !TRANSIENT_TABLES.contains(table);
+    }
+
+    /** Returns a digest of everything that a join could lose, or an empty string if there is nothing. */
+    static String digest(Tables tables, Set<String> names) {
+        MessageDigest digest = Digests.sha256();
+        boolean hasData = false;
+        for (String name : new TreeSet<>(names)) {
+            List<Row> rows = isCompared(name) ? enteredRows(tables, name) : List.of();
+            if (!rows.isEmpty()) {
+                hasData = true;
+                digest.update(name.getBytes(StandardCharsets.UTF_8));
+                digest.update(TableDiffProtocol.hash(rows));
+            }
+        }
+        Row records = storePosition(tables);
+        if (records != null) {
+            digest.update(records.value());
+        }
+        return hasData || records != null ? HexFormat.of().formatHex(digest.digest()) : "";
+    }
+
+    /** Returns the row that exists once the store has received a record, such as an archived message. */
+    static @Nullable Row storePosition(Tables tables) {
+        return tables.get(LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY);
     }
 
     private static List<Row> enteredRows(Tables tables, String name) {

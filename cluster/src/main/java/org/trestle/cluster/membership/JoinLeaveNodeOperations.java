@@ -42,6 +42,12 @@ public interface JoinLeaveNodeOperations {
 
     NodeAddress client();
 
+    /** Makes this node advertise its cluster port at this address, instead of the one that its host suggests. May block. */
+    void advertise(NodeAddress address) throws IOException;
+
+    /** Sets the notice that the status has while this node {@linkplain ClusterStatus#awaitsCluster awaits its cluster}. */
+    void waitingReason(String reason);
+
     ClusterStatus status();
 
     Tables tables();

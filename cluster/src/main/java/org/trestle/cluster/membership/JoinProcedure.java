@@ -144,6 +144,13 @@ final class JoinProcedure {
         return CompletableFuture.completedFuture(null);
     }
 
+    /** Returns whether the journal entry belongs to a join that has passed its decisive step. */
+    static boolean hasSwapped(MembershipJournal.@Nullable Entry entry) {
+        return entry != null
+                && entry.kind() == MembershipJournal.Kind.JOIN
+                && entry.done().equals(SWAPPED);
+    }
+
     private boolean listed(NodeAddress member) {
         return host.status().peers().stream()
                 .anyMatch(peer -> peer.cluster().equals(member) && !peer.id().equals(host.self()));
@@ -235,6 +242,13 @@ final class JoinProcedure {
                         .progress()
                         .accept("the cluster has accounts with the same names; their passwords in the cluster apply "
                                 + "from now on: " + String.join(", ", comparison.replaced()));
+            }
+            if (arguments.credential() instanceof JoinCredential.Shared
+                    && (!losses.none() || JoinDataLossCheck.storePosition(host.tables()) != null)) {
+                return MembershipStepRunner.refuse(
+                        "this node has served alone, and joining would drop its data: "
+                                + (losses.none() ? "archives or profiles" : losses)
+                                + ". To discard it, run \"xmpp cluster invite\" on a member, and the printed command here with --drop-data.");
             }
             if (losses.none()) {
                 return CompletableFuture.completedFuture(null);

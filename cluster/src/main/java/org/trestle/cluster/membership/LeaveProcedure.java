@@ -233,6 +233,7 @@ final class LeaveProcedure {
             return; // An earlier, interrupted attempt has already switched the directories.
         }
         ClusterDataDirectorySwitcher.bootstrap(directories.next, now, random);
+        directories.markNextAsLeft();
         directories.swap(directories.left, crashes);
     }
 

@@ -55,7 +55,7 @@ public final class MembershipCommands implements Membership {
     private final MembershipStatusQuery statusQuery;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile @Nullable MembershipStatus reportedStatus;
-    private volatile CompletionStage<Void> resuming = CompletableFuture.completedFuture(null);
+    private volatile CompletionStage<Void> automatic = CompletableFuture.completedFuture(null);
 
     public MembershipCommands(
             JoinLeaveNodeOperations host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
@@ -95,6 +95,10 @@ public final class MembershipCommands implements Membership {
         if (validity.isNegative() || validity.isZero() || validity.compareTo(MAX_INVITATION_VALIDITY) > 0) {
             return MembershipStepRunner.refuse("an invitation is valid for up to " + MAX_INVITATION_VALIDITY.toDays()
                     + " days, not " + validity.toSeconds() + " s");
+        }
+        if (host.status().awaitsCluster()) {
+            return MembershipStepRunner.refuse(
+                    "this node waits for its cluster, so it cannot invite others; \"xmpp cluster status\" says why.");
         }
         if (!MembershipMetadataTable.clustered(host.tables())) {
             return MembershipStepRunner.refuse(
@@ -145,6 +149,16 @@ public final class MembershipCommands implements Membership {
                     ? existingJoin
                     : joinProcedure.join(member, trust.joinCredential(), dropData, former, progress);
         });
+    }
+
+    /** Joins the cluster of a configured peer. No operator confirms this join, so it never discards data. */
+    CompletionStage<Void> join(NodeAddress member, JoinCredential.Shared credential, Consumer<String> progress) {
+        automatic = exclusively(() -> joinProcedure.join(member, credential, false, expelled(), progress));
+        return automatic;
+    }
+
+    boolean isBusy() {
+        return busy.get();
     }
 
     @Override
@@ -201,10 +215,7 @@ public final class MembershipCommands implements Membership {
             boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress) {
         return exclusively(() -> {
             MembershipJournal.Entry unfinished = new MembershipJournal(host.data()).read();
-            boolean joining = unfinished != null
-                    && unfinished.kind() == MembershipJournal.Kind.JOIN
-                    && unfinished.done().equals(JoinProcedure.SWAPPED);
-            if (!joining) {
+            if (!JoinProcedure.hasSwapped(unfinished)) {
                 return leaving(new LeaveProcedure.LeaveOptions(force, false, silence, progress));
             }
             progress.accept("cancelling the join");
@@ -313,14 +324,13 @@ public final class MembershipCommands implements Membership {
      * Resumes a join or leave procedure that a restart of this node interrupted. Called once the node's log is open.
      */
     public CompletionStage<Void> resume() {
-        resuming = exclusively(() -> {
+        automatic = exclusively(() -> {
             MembershipJournal.Entry unfinished = new MembershipJournal(host.data()).read();
             Consumer<String> progress = words -> LOG.info("resuming: {}", words);
             if (unfinished == null) {
                 return CompletableFuture.completedFuture(null);
             }
-            if (unfinished.kind() == MembershipJournal.Kind.JOIN
-                    && unfinished.done().equals(JoinProcedure.SWAPPED)) {
+            if (JoinProcedure.hasSwapped(unfinished)) {
                 LOG.info("joining a cluster was interrupted; resuming it");
                 return completion.finish(progress);
             }
@@ -339,7 +349,7 @@ public final class MembershipCommands implements Membership {
             }
             return CompletableFuture.completedFuture(null);
         });
-        return resuming;
+        return automatic;
     }
 
     /**
@@ -371,7 +381,8 @@ public final class MembershipCommands implements Membership {
         return guard != null && guard.supersession() != null;
     }
 
-    private boolean expelled() {
+    /** Returns whether a member has reported that this node was removed. */
+    boolean expelled() {
         return reportedStatus != null;
     }
 
@@ -381,9 +392,8 @@ public final class MembershipCommands implements Membership {
     }
 
     private CompletionStage<Void> exclusively(Procedure procedure) {
-        // Wait until any interrupted procedure that the node resumed at startup has ended, and then run the operator's
-        // command.
-        return resuming.handle((done, failure) -> begin(procedure)).thenCompose(stage -> stage);
+        // An operator's command waits for a procedure that the node has started by itself, instead of being refused.
+        return automatic.handle((done, failure) -> begin(procedure)).thenCompose(stage -> stage);
     }
 
     private CompletionStage<Void> begin(Procedure procedure) {

@@ -43,6 +43,12 @@ public final class MembershipRecovery {
         return TakeoverProcedure.isTakeover(new MembershipJournal(data).read());
     }
 
+    /** Returns whether an operator has made this node leave a cluster, and it has not joined one since. */
+    public static boolean hasLeft(Path data) throws IOException {
+        return new ClusterDataDirectorySwitcher(data).isMarkedAsLeft()
+                || LeaveProcedure.isLeaving(new MembershipJournal(data).read());
+    }
+
     private static ReplicatedLogFactory.Start afterJoin(
             ClusterDataDirectorySwitcher directories, MembershipJournal journal, MembershipJournal.Entry unfinished)
             throws IOException {
@@ -94,7 +100,7 @@ public final class MembershipRecovery {
             throw new IOException(orphanedLogError);
         }
         ClusterDataDirectorySwitcher.bootstrap(directories.current, timers.now(), random);
-        LOG.info("first start: this node is stand-alone");
+        LOG.info("first start: this node is in no cluster yet");
     }
 
     private static @Nullable String orphanedLogError(Path log) {

@@ -58,6 +58,7 @@ public final class MembershipRequestHandler {
 
     private final JoinLeaveNodeOperations host;
     private final MemberRemover removal;
+    private volatile @Nullable PeerDiscovery peers;
     private volatile Function<byte[], CompletionStage<byte[]>> takeoverNotices =
             request -> MembershipStepRunner.refuse("this node is starting");
 
@@ -72,13 +73,36 @@ public final class MembershipRequestHandler {
     /**
      * Returns whether this node accepts connections from non-members. It does while an invitation exists. It also does
      * while any removal is recorded, because the removed node may still connect to learn that it was removed. In a
-     * cluster with several sites, it always does, because the notice of a takeover comes from a non-member.
+     * cluster with several sites, it always does, because the notice of a takeover comes from a non-member. So does
+     * a node with configured peers.
      */
     public boolean expectsNonMembers() {
         StaleStateGuard guard = host.staleStateGuard();
-        return !MembershipMetadataTable.invitations(host.tables()).isEmpty()
+        return peers != null
+                || !MembershipMetadataTable.invitations(host.tables()).isEmpty()
                 || !MembershipMetadataTable.removed(host.tables()).isEmpty()
                 || (guard != null && guard.expectsNotices());
+    }
+
+    /** Lets the nodes that know the configured secret query this node and join its cluster. */
+    public void admitPeers(PeerDiscovery discovery) {
+        peers = discovery;
+    }
+
+    /** Handles {@link PeerDiscovery#SUBJECT}. */
+    public CompletionStage<byte[]> handleDiscovery(byte[] request, byte[] binding) {
+        PeerDiscovery discovery = peers;
+        return discovery == null
+                ? MembershipStepRunner.refuse("it was started without trestle.cluster.peers")
+                : discovery.answer(request, binding);
+    }
+
+    /** Completes with whether a joining node needs no invitation, because it is in the trust bundle or knows the secret. */
+    public CompletionStage<Boolean> isTrusted(byte[] signedRequest, byte[] binding, boolean inTrustBundle) {
+        PeerDiscovery discovery = peers;
+        return inTrustBundle || discovery == null
+                ? CompletableFuture.completedFuture(inTrustBundle)
+                : discovery.authenticate(signedRequest, binding);
     }
 
     /** Sets the handler of {@link TakeoverNotice#SUBJECT}. */
@@ -99,7 +123,7 @@ public final class MembershipRequestHandler {
      * Handles {@link AdmissionProtocol#SUBJECT} from a joining node.
      *
      * @param binding the SHA-256 of the certificate that this node presented to it
-     * @param trusted whether it presented a certificate from the trust bundle and therefore needs no invitation
+     * @param trusted the result of {@link #isTrusted}
      */
     public CompletionStage<byte[]> handleAdmission(byte[] signedRequest, byte[] binding, boolean trusted) {
         NodeId leader = host.log().status().leader();
@@ -314,7 +338,7 @@ public final class MembershipRequestHandler {
     public CompletionStage<byte[]> clustered(boolean trusted) {
         return trusted
                 ? CompletableFuture.completedFuture(
-                        BootstrapDiscovery.answer(MembershipMetadataTable.clustered(host.tables())))
+                        BootstrapDiscovery.answer(host.status().clustered()))
                 : MembershipStepRunner.refuse("this request needs a certificate from the trust bundle");
     }
 

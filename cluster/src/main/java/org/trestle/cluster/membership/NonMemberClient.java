@@ -19,8 +19,8 @@ public interface NonMemberClient {
     CompletionStage<byte[]> call(
             NodeAddress member, String caFingerprint, String subject, UnaryOperator<byte[]> request);
 
-    /** Sends an empty request to whichever node has this address. The caller must verify the response. */
-    CompletionStage<byte[]> callUnverified(NodeAddress node, String subject);
+    /** Sends a request to whichever node has this address. The caller must verify the response. */
+    CompletionStage<byte[]> callUnverified(NodeAddress node, String subject, UnaryOperator<byte[]> request);
 
     /** Connects to {@code member} and sends a request. Both nodes must present a certificate from the trust bundle. */
     CompletionStage<byte[]> callWithTrustBundle(

@@ -87,7 +87,7 @@ public final class RivalClusters {
         if (predecessor == null) {
             return MembershipStepRunner.refuse("this cluster did not begin with a takeover");
         }
-        return client.callUnverified(former.address(), SUBJECT)
+        return client.callUnverified(former.address(), SUBJECT, binding -> new byte[0])
                 .thenAcceptAsync(response -> record(former, predecessor, response), host.files());
     }
 

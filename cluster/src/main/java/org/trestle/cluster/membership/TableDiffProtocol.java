@@ -209,7 +209,7 @@ public final class TableDiffProtocol {
         return Arrays.copyOf(Digests.sha256().digest(value), HASH_BYTES);
     }
 
-    private static byte[] hash(List<Row> rows) {
+    static byte[] hash(List<Row> rows) {
         MessageDigest all = Digests.sha256();
         for (Row row : rows) {
             byte[] key = row.key().getBytes(StandardCharsets.UTF_8);

@@ -44,11 +44,13 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.clock.ClockFile;
 import org.trestle.cluster.clock.ClockSynchronizer;
 import org.trestle.cluster.clock.ClusterClock;
+import org.trestle.cluster.formation.ConfiguredPeers;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.AdmissionProtocol;
 import org.trestle.cluster.membership.CertificateRenewer;
 import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
+import org.trestle.cluster.membership.ClusterFormation;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.membership.MemberListFile;
 import org.trestle.cluster.membership.MembershipCommands;
@@ -79,6 +81,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     private final ExecutorService files;
     private final ClockSynchronizer time;
     private final CertificateRenewer certificates;
+    private final @Nullable ClusterFormation formation;
     private volatile boolean closed;
 
     private ClusterNode(
@@ -88,8 +91,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
             ClusterClock clock,
             CrashPoint crashes) {
         this.components = components;
-        this.declaredTables =
-                components.tables().withCatalog(components.settings().tables()).declaredOnly();
+        this.declaredTables = components
+                .tables()
+                .withCatalog(components.settings().tables())
+                .withLog(() -> host.gate().isClosed() ? UnavailableReplicatedLog.WAITING : host.log())
+                .declaredOnly();
         this.host = host;
         this.files = files;
         this.time = new ClockSynchronizer(
@@ -101,6 +107,13 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         this.siteRecovery =
                 new SiteRecoveryCommands(host, commands, components.links().nonMemberClient(), components.rpc());
         host.requests().onTakeoverNotice(siteRecovery::handleNotice);
+        ConfiguredPeers peers = components.settings().peers();
+        this.formation = peers == null
+                ? null
+                : new ClusterFormation(host, commands, components.links().nonMemberClient(), peers);
+        if (formation != null) {
+            host.requests().admitPeers(formation.discovery());
+        }
     }
 
     /**
@@ -171,6 +184,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
 
     private ReplicatedLogFactory.Start prepare() {
         try {
+            host.restoreListedAddress();
             host.refuseClients(MembershipRecovery.isTakingOver(host.data()));
             return MembershipRecovery.prepare(components.settings().data(), components.timers(), host.random());
         } catch (IOException unusable) {
@@ -202,8 +216,10 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
             return null;
         });
         host.catchUp(LOG::info).report(host.whenServing());
-        boolean isOnlyMember = host.others().isEmpty();
-        if (!isOnlyMember) {
+        if (formation != null) {
+            formation.start();
+        }
+        if (isForming() || !host.others().isEmpty()) {
             return CompletableFuture.completedFuture(this);
         }
         return host.awaitServing(STANDALONE_START_TIMEOUT)
@@ -339,6 +355,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     }
 
     @Override
+    public boolean isForming() {
+        return host.gate().isForming();
+    }
+
+    @Override
     public boolean hasValidLease() {
         return host.hasValidLease();
     }
@@ -365,7 +386,9 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
 
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {
-        return commands.initialize(progress);
+        return formation == null
+                ? commands.initialize(progress)
+                : formation.requireNoCluster().thenCompose(none -> commands.initialize(progress));
     }
 
     @Override
@@ -417,16 +440,16 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
      * reachable there. The other members learn of the change as soon as one of them can be reached.
      */
     public void advertise(NodeAddress cluster, NodeAddress client) {
-        components.currentSettings().updateAndGet(settings -> settings.withAddresses(cluster, client));
+        host.setAddresses(cluster, client);
         host.announceAddress();
     }
 
     /**
-     * The cluster address that a node had when it last ran.
+     * The address for clients that a node had when it last ran.
      *
      * @param hasOtherMembers whether other nodes know it by that address
      */
-    public record RecordedAddress(NodeAddress cluster, boolean hasOtherMembers) {}
+    public record RecordedAddress(NodeAddress client, boolean hasOtherMembers) {}
 
     /** Returns the address in a data directory that is not open yet, or null if the node is new. Blocks. */
     public static @Nullable RecordedAddress recordedAddress(Path data) throws IOException {
@@ -439,7 +462,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         return members.stream()
                 .filter(member -> member.id().equals(self))
                 .findFirst()
-                .map(own -> new RecordedAddress(own.cluster(), members.size() > 1))
+                .map(own -> new RecordedAddress(own.client(), members.size() > 1))
                 .orElse(null);
     }
 
@@ -482,6 +505,9 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     /** Stops this node gracefully. It no longer serves, and all acknowledged data is on disk. */
     public CompletionStage<Void> close() {
         closed = true;
+        if (formation != null) {
+            formation.close();
+        }
         time.close();
         certificates.close();
         siteRecovery.close();

@@ -3,9 +3,11 @@ package org.trestle.cluster.node;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.formation.ConfiguredPeers;
 import org.trestle.cluster.log.LogTuning;
 
 /**
@@ -21,6 +23,7 @@ import org.trestle.cluster.log.LogTuning;
  *     counts as down
  * @param tables the tables that may be written
  * @param placement the node's site, and whether it is a witness
+ * @param peers the cluster that the node forms or joins by itself, or null if an operator does that
  */
 public record ClusterSettings(
         Path data,
@@ -31,7 +34,8 @@ public record ClusterSettings(
         LogTuning tuning,
         Duration lease,
         TableCatalog tables,
-        Placement placement) {
+        Placement placement,
+        @Nullable ConfiguredPeers peers) {
 
     /** The default cluster port. */
     public static final int PORT = 5290;
@@ -64,18 +68,22 @@ public record ClusterSettings(
             NodeAddress client,
             LogTuning tuning,
             Duration lease) {
-        this(data, name, bind, cluster, client, tuning, lease, TableCatalog.CORE, Placement.NONE);
+        this(data, name, bind, cluster, client, tuning, lease, TableCatalog.CORE, Placement.NONE, null);
     }
 
     public ClusterSettings withTables(TableCatalog catalog) {
-        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, catalog, placement);
+        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, catalog, placement, peers);
     }
 
     ClusterSettings withAddresses(NodeAddress newCluster, NodeAddress newClient) {
-        return new ClusterSettings(data, name, bind, newCluster, newClient, tuning, lease, tables, placement);
+        return new ClusterSettings(data, name, bind, newCluster, newClient, tuning, lease, tables, placement, peers);
     }
 
     public ClusterSettings withPlacement(Placement where) {
-        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, tables, where);
+        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, tables, where, peers);
+    }
+
+    public ClusterSettings withPeers(@Nullable ConfiguredPeers configured) {
+        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, tables, placement, configured);
     }
 }

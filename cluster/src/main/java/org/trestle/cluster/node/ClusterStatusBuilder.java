@@ -36,7 +36,8 @@ final class ClusterStatusBuilder {
             ClusterNodeDependencies components,
             @Nullable LocalClusterMember localMember,
             NodeId self,
-            @Nullable String notice) {
+            @Nullable String notice,
+            @Nullable String waitingReason) {
         if (localMember == null) {
             Peer ownPeer = self(components, null, self, false);
             return new ClusterStatus(
@@ -45,6 +46,21 @@ final class ClusterStatusBuilder {
         LogStatus log = localMember.log().status();
         List<Peer> peers = peers(components, localMember, log, self);
         boolean clustered = MembershipMetadataTable.clustered(components.tables()) || peers.size() > 1;
+        if (waitingReason != null && !clustered) {
+            String reason = localMember.problem().isEmpty() ? waitingReason : localMember.problem();
+            return new ClusterStatus(
+                    self,
+                    false,
+                    NodeRole.JOINING,
+                    0,
+                    null,
+                    null,
+                    null,
+                    0,
+                    peers,
+                    reason,
+                    components.state().use());
+        }
         return new ClusterStatus(
                 self,
                 clustered,

@@ -35,6 +35,7 @@ import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.membership.MemberListFile;
 import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.membership.MembershipRequestHandler;
+import org.trestle.cluster.membership.PeerDiscovery;
 import org.trestle.cluster.membership.RivalClusters;
 import org.trestle.cluster.membership.TableDiffProtocol;
 import org.trestle.cluster.membership.TrustBundleStore;
@@ -494,6 +495,7 @@ final class LocalClusterMember {
                     TableDiffProtocol.SUBJECT,
                     MembershipRequestHandler.STATUS_QUERY,
                     MembershipRequestHandler.CLUSTERED,
+                    PeerDiscovery.SUBJECT,
                     RivalClusters.SUBJECT,
                     TakeoverNotice.SUBJECT);
         }
@@ -506,8 +508,13 @@ final class LocalClusterMember {
         @Override
         public CompletionStage<byte[]> answer(String subject, byte[] body, byte[] binding, boolean trusted) {
             return switch (subject) {
-                case AdmissionProtocol.SUBJECT -> requests.handleAdmission(body, binding, trusted);
-                case TableDiffProtocol.SUBJECT -> requests.compare(body, binding, trusted);
+                case AdmissionProtocol.SUBJECT ->
+                    requests.isTrusted(body, binding, trusted)
+                            .thenCompose(known -> requests.handleAdmission(body, binding, known));
+                case TableDiffProtocol.SUBJECT ->
+                    requests.isTrusted(body, binding, trusted)
+                            .thenCompose(known -> requests.compare(body, binding, known));
+                case PeerDiscovery.SUBJECT -> requests.handleDiscovery(body, binding);
                 case MembershipRequestHandler.CLUSTERED -> requests.clustered(trusted);
                 case TakeoverNotice.SUBJECT -> requests.handleTakeoverNotice(body);
                 case RivalClusters.SUBJECT -> requests.handleRivalQuery();

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -44,6 +45,7 @@ import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.membership.JoinLeaveNodeOperations;
 import org.trestle.cluster.membership.MembershipMetadataTable;
+import org.trestle.cluster.membership.MembershipRecovery;
 import org.trestle.cluster.membership.MembershipRequestHandler;
 import org.trestle.cluster.membership.TrustBundleStore;
 import org.trestle.cluster.pki.NodeIdentity;
@@ -68,6 +70,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
     private final MembershipRequestHandler requests;
     private final ClusterSessionDirectory directory;
     private final CommittedStoreWriteSink records;
+    private final FormationGate gate;
     private final SecureRandom random = new SecureRandom();
     private volatile Supplier<@Nullable TlsCredential> services = () -> null;
     private volatile Runnable beforeJoining = () -> {};
@@ -75,6 +78,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
     private volatile @Nullable NodeId last;
     private volatile @Nullable String notice;
     private volatile @Nullable LogSalvager salvage;
+    private volatile @Nullable NodeAddress listedAddress;
 
     LocalJoinLeaveOperations(
             ClusterSettings settings,
@@ -114,6 +118,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
                 new ClusterListeners());
         StateMeters.register(state, metrics, components.serving()::serving);
         directory = new StateMachineSessionDirectory(state, this::log, this::self, barrier);
+        gate = new FormationGate(components.serving(), tables);
+    }
+
+    FormationGate gate() {
+        return gate;
     }
 
     ClusterNodeDependencies components() {
@@ -257,7 +266,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
 
     @Override
     public ClusterStatus status() {
-        return ClusterStatusBuilder.of(components, currentMember, self(), notice);
+        return ClusterStatusBuilder.of(components, currentMember, self(), notice, gate.reason());
     }
 
     @Override
@@ -391,7 +400,17 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
         if (startMode == ReplicatedLogFactory.Start.JOIN) {
             beforeJoining.run();
         }
-        return LocalClusterMember.open(components, requests, startMode).thenAccept(opened -> currentMember = opened);
+        try {
+            gate.opening(components.settings().peers() != null && !MembershipRecovery.hasLeft(data()), startMode);
+        } catch (IOException unreadable) {
+            return CompletableFuture.failedFuture(unreadable);
+        }
+        return LocalClusterMember.open(components, requests, startMode).thenAccept(opened -> {
+            currentMember = opened;
+            if (!others().isEmpty()) {
+                gate.foundMembers();
+            }
+        });
     }
 
     @Override
@@ -403,6 +422,34 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
             }
         }
         return others;
+    }
+
+    @Override
+    public void waitingReason(String reason) {
+        gate.reason(reason);
+    }
+
+    @Override
+    public void advertise(NodeAddress address) throws IOException {
+        if (!address.equals(cluster())) {
+            new ListedAddressFile(data()).write(address);
+            listedAddress = address;
+            setAddresses(address, client());
+        }
+    }
+
+    /** Continues with the address that {@link #advertise} has stored. Called before the log is opened. */
+    void restoreListedAddress() throws IOException {
+        listedAddress = new ListedAddressFile(data()).read(components.settings().peers());
+        setAddresses(cluster(), client());
+    }
+
+    /** Sets this node's addresses. Its entry among the configured peers takes precedence over {@code cluster}. */
+    void setAddresses(NodeAddress cluster, NodeAddress client) {
+        components
+                .currentSettings()
+                .updateAndGet(
+                        settings -> settings.withAddresses(Objects.requireNonNullElse(listedAddress, cluster), client));
     }
 
     /** Tests the hints for the members' addresses. Called periodically. */

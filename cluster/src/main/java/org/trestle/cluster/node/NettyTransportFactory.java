@@ -86,13 +86,10 @@ final class NettyTransportFactory implements TransportFactory {
             }
 
             @Override
-            public CompletionStage<byte[]> callUnverified(NodeAddress node, String subject) {
+            public CompletionStage<byte[]> callUnverified(
+                    NodeAddress node, String subject, UnaryOperator<byte[]> request) {
                 return client.request(
-                        node,
-                        new JoinTlsAuthentication.Unverified(),
-                        subject,
-                        binding -> new byte[0],
-                        JOIN_REQUEST_TIMEOUT);
+                        node, new JoinTlsAuthentication.Unverified(), subject, request, JOIN_REQUEST_TIMEOUT);
             }
 
             @Override

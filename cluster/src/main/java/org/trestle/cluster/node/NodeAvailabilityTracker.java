@@ -16,6 +16,7 @@ final class NodeAvailabilityTracker {
     private volatile boolean serving;
     private boolean leased;
     private boolean refusing;
+    private boolean awaitingCluster;
 
     NodeAvailabilityTracker(Executor loop) {
         this.loop = loop;
@@ -28,7 +29,7 @@ final class NodeAvailabilityTracker {
     /** Updates the state and notifies the listeners. Must be called on the listeners' event loop. */
     void set(boolean hasLease) {
         leased = hasLease;
-        boolean nowServing = hasLease && !refusing;
+        boolean nowServing = hasLease && !refusing && !awaitingCluster;
         if (nowServing != serving) {
             serving = nowServing;
             List.copyOf(listeners).forEach(listener -> listener.accept(nowServing));
@@ -39,6 +40,14 @@ final class NodeAvailabilityTracker {
     void refuse(boolean on) {
         loop.execute(() -> {
             refusing = on;
+            set(leased);
+        });
+    }
+
+    /** Sets whether the {@link FormationGate} keeps the node out of service. */
+    void awaitCluster(boolean on) {
+        loop.execute(() -> {
+            awaitingCluster = on;
             set(leased);
         });
     }

@@ -11,17 +11,23 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 
-/** The placeholder log of a node that is switching clusters. It rejects every command. */
+/** The placeholder log of a node that is switching clusters or waiting for one. It rejects every command. */
 final class UnavailableReplicatedLog implements ReplicatedLog {
-    static final UnavailableReplicatedLog INSTANCE = new UnavailableReplicatedLog();
+    static final UnavailableReplicatedLog INSTANCE = new UnavailableReplicatedLog("is joining or leaving a cluster");
+    static final UnavailableReplicatedLog WAITING =
+            new UnavailableReplicatedLog("waits for the cluster that trestle.cluster.peers names");
 
     private static final LogStatus NOTHING = new LogStatus(false, 0, null, 0, 0, 0, List.of());
 
-    private UnavailableReplicatedLog() {}
+    private final String reason;
 
-    private static <T> CompletionStage<T> none() {
+    private UnavailableReplicatedLog(String reason) {
+        this.reason = reason;
+    }
+
+    private <T> CompletionStage<T> none() {
         return CompletableFuture.failedFuture(
-                new ClusterUnavailableException("this node is joining or leaving a cluster; nothing was written"));
+                new ClusterUnavailableException("this node " + reason + "; nothing was written"));
     }
 
     @Override

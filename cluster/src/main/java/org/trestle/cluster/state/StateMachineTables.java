@@ -79,6 +79,11 @@ public final class StateMachineTables implements Tables {
         return new StateMachineTables(state, log, others, other, declaredOnly, boundEpoch);
     }
 
+    /** Returns a view of the same tables that writes through another log. */
+    public StateMachineTables withLog(Supplier<ReplicatedLog> other) {
+        return new StateMachineTables(state, other, others, catalog, declaredOnly, boundEpoch);
+    }
+
     @Override
     public TableCatalog catalog() {
         return catalog;

@@ -18,10 +18,9 @@ import org.trestle.cluster.transport.PeerException.Kind;
 
 /** The client side of a joining node's single request. */
 final class OutboundJoinRequest extends ChannelInboundHandlerAdapter implements FrameSink {
-    private static final String CLOSED =
-            "it closed the connection because it does not accept joining nodes now. Create an "
-                    + "invitation on a member with \"xmpp cluster invite\" (or install the trust bundle "
-                    + "there), and try again";
+    static final String CLOSED = "it closed the connection because it does not accept joining nodes now. Create an "
+            + "invitation on a member with \"xmpp cluster invite\" (or install the trust bundle "
+            + "there), and try again";
 
     private final NodeAddress to;
     private final String subject;

@@ -30,6 +30,11 @@ public final class PeerException extends Exception {
         return kind;
     }
 
+    /** Returns whether the peer has closed the connection of a non-member before the request. */
+    public boolean isClosedToJoiningNodes() {
+        return String.valueOf(getMessage()).endsWith(OutboundJoinRequest.CLOSED);
+    }
+
     /** Returns whether the peer has no handler for the request, as opposed to one that has failed. */
     public boolean isUnknownSubject() {
         return kind == Kind.FAILED && String.valueOf(getMessage()).contains(UNKNOWN_SUBJECT);

@@ -42,6 +42,7 @@ final class RelayLifecycle {
     private volatile LocalTurnSettings state;
     private volatile @Nullable EmbeddedTurnRelay relay;
     private volatile @Nullable String failure;
+    private volatile boolean awaitsCluster;
     private final AtomicInteger ended = new AtomicInteger();
     private final AtomicBoolean followQueued = new AtomicBoolean();
 
@@ -192,6 +193,7 @@ final class RelayLifecycle {
 
     /**
      * Queues a check of the host's addresses. It moves a running relay, and retries a failed start if they have changed.
+     * It also starts a relay that has waited for the node to join its cluster.
      *
      * @param onChange runs if the relay has started or moved
      */
@@ -217,7 +219,10 @@ final class RelayLifecycle {
         EmbeddedTurnRelay running = relay;
         if (running != null) {
             ended.addAndGet(launcher.follow(running, state));
-        } else if (failure != null && enabled() && !later.isShutdown() && launcher.addressesHaveChanged(state)) {
+        } else if (failure != null
+                && enabled()
+                && !later.isShutdown()
+                && (awaitsCluster || launcher.addressesHaveChanged(state))) {
             start(state);
         }
     }
@@ -248,6 +253,12 @@ final class RelayLifecycle {
 
     private void start(LocalTurnSettings now) throws ConsoleException {
         if (relay != null) {
+            return;
+        }
+        // Without the cluster's keys, the relay would tell callers that their credentials are wrong.
+        awaitsCluster = dependencies.cluster().isForming();
+        if (awaitsCluster) {
+            failure = "this node waits for its cluster";
             return;
         }
         try {

@@ -55,6 +55,12 @@ final class RestoreProcedure {
 
     RestoreResult run(ConsoleRequest request, NodeFilesRestorer restorer) throws ConsoleException, IOException {
         boolean joins = request.argumentOrNull(1) != null;
+        if (!joins && cluster.isForming()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this node waits for its cluster, so it cannot load a backup. "
+                            + "Start the new nodes without trestle.cluster.peers and secret-file, and set these options after the restore");
+        }
         boolean clustered = cluster.status().clustered();
         Progress unfinished = unfinished(joins);
         if (clustered && unfinished == null) {

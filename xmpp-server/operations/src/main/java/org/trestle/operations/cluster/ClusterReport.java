@@ -302,6 +302,8 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                     .append(hasHeardNobody() ? RELOCATION_ADVICE + "\n" : "")
                     .append(Site.mayTakeOver(status) ? SiteCommands.TAKEOVER_ADVICE : RECOVERY_ADVICE)
                     .append('\n');
+        } else if (status.awaitsCluster()) {
+            text.append("This node waits for its cluster, and refuses connections until it is a member.\n");
         } else if (!status.clustered()) {
             text.append("This node is not in a cluster: \"xmpp cluster initialize\" creates one, ")
                     .append("\"xmpp cluster join\" joins an existing one.\n");
@@ -327,6 +329,9 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
     }
 
     private String quorum() {
+        if (status.awaitsCluster()) {
+            return "no cluster yet";
+        }
         String up = status.votersUp() + " of " + status.voters() + " up; ";
         if (status.failureTolerance() < 0) {
             return up + "needs " + -status.failureTolerance() + " more";

@@ -25,8 +25,7 @@ public final class NodeAddressUpdater {
         ClusterNode.RecordedAddress recorded = ClusterNode.recordedAddress(config.data());
         AdvertisedAddress address = config.node().address();
         if (recorded != null) {
-            address.restore(
-                    recorded.cluster().host(), network.current(), recorded.hasOtherMembers(), System.nanoTime());
+            address.restore(recorded.client().host(), network.current(), recorded.hasOtherMembers(), System.nanoTime());
         }
         logChoice(address);
     }
@@ -34,7 +33,12 @@ public final class NodeAddressUpdater {
     public static void follow(NodeConfig.Identity node, HostNetworkMonitor network, ClusterNode cluster) {
         network.onPoll(now -> {
             ClusterStatus status = cluster.status();
-            boolean member = status.peers().size() > 1 || status.role() == NodeRole.JOINING;
+            // A node can join under its listed address before this poll has seen that the network is up.
+            boolean lacksAddress = !node.address().choice().usable()
+                    && status.peers().stream().noneMatch(peer -> peer.cluster().equals(node.cluster()));
+            boolean member = !lacksAddress
+                    && !status.awaitsCluster()
+                    && (status.peers().size() > 1 || status.role() == NodeRole.JOINING);
             if (node.address().update(now, member, System.nanoTime())) {
                 cluster.advertise(node.cluster(), node.client());
                 logChoice(node.address());

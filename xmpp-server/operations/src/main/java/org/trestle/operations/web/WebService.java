@@ -95,6 +95,7 @@ public final class WebService {
             BooleanSupplier serving,
             BooleanSupplier accepting,
             BooleanSupplier clustered,
+            BooleanSupplier forming,
             XmppService xmpp,
             XmppConfig.Limits limits,
             AdminAuthenticator administrators,
@@ -138,9 +139,11 @@ public final class WebService {
     /** Returns all routes. The first route that matches a path handles the request. */
     private static List<HttpRoute> routes(Dependencies dependencies, WebCommandExecutor commandExecutor) {
         WebConfig web = dependencies.web();
-        List<HttpRoute> all = new ArrayList<>(guestRoutes(dependencies));
+        List<HttpRoute> all = new ArrayList<>();
+        all.add(new HealthRoute(
+                dependencies.serving(), dependencies.accepting(), dependencies.clustered(), dependencies.forming()));
+        all.addAll(guestRoutes(dependencies));
         all.addAll(List.of(
-                new HealthRoute(dependencies.serving(), dependencies.accepting(), dependencies.clustered()),
                 new LoginRoute(dependencies.administrators()),
                 new OpenApiRoute(dependencies.commands(), ApiV1OpenApiWriter::writePaths),
                 new CommandRoute(dependencies.commands(), dependencies.administrators(), commandExecutor),

@@ -12,9 +12,19 @@ final class HealthRouteTest {
     private boolean clustered;
 
     @Test
+    void aNodeThatWaitsForItsClusterIsLiveAndRefusesEverythingElse() throws Exception {
+        try (TestHttpServer listener =
+                new TestHttpServer(new HealthRoute(() -> false, () -> true, () -> false, () -> true))) {
+            assertEquals(200, listener.get("/health/live").statusCode());
+            assertEquals(503, listener.get("/health/ready").statusCode());
+            assertEquals(503, listener.get("/api/v1/system/status").statusCode());
+        }
+    }
+
+    @Test
     void reportsWhetherNodeAcceptsClients() throws Exception {
         try (TestHttpServer listener =
-                new TestHttpServer(new HealthRoute(() -> serving, () -> taking, () -> clustered))) {
+                new TestHttpServer(new HealthRoute(() -> serving, () -> taking, () -> clustered, () -> false))) {
             assertEquals(200, listener.get("/health/ready").statusCode());
             HttpResponse<String> alone = listener.get("/health/member");
             assertEquals(503, alone.statusCode());

@@ -18,6 +18,11 @@ public final class ReadBarrier {
      * confirm that. It does not fail without a quorum, because operators need read-only commands most during an outage.
      */
     public static void await(Cluster cluster, ConsoleRequest request) {
+        if (cluster.isForming()) {
+            request.progress(
+                    "this node waits for its cluster, and does not have its data yet (\"xmpp cluster status\")");
+            return;
+        }
         if (!cluster.serving()) {
             request.progress(
                     cluster.status().commitIndex() == 0

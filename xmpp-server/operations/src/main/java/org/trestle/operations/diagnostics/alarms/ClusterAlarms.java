@@ -38,6 +38,9 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         startCommands.refresh(status.servers());
         List<Alarm> alarms = new ArrayList<>();
         addCopies(status, alarms);
+        if (status.awaitsCluster()) {
+            alarms.add(quorumLost("it waits for its cluster", String.valueOf(status.notice())));
+        }
         if (status.isClone()) {
             alarms.add(quorumLost("it is a clone", CloneNotices.remedy(status)));
             return alarms;

@@ -1,0 +1,73 @@
+package org.trestle.operations.cluster;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.text.Normalizer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.trestle.auth.csv.TextDecoder;
+import org.trestle.cluster.formation.ConfiguredPeers;
+import org.trestle.cluster.pki.ClusterSecret;
+
+/**
+ * The file that {@code trestle.cluster.secret-file} names. All of its lines count, because the first line of a key file is
+ * no secret. The encoding, whitespace and comment lines do not count, because editors and deployment tools change them.
+ * A file that is not text counts byte by byte.
+ */
+public record ClusterSecretFile(Path path) implements ConfiguredPeers.SecretSource {
+    /** A host that answers at a peer's address can test guesses offline, so a short secret is not safe. */
+    private static final int MIN_LENGTH = 16;
+
+    private static final int MAX_BYTES = 64 << 10;
+    private static final Pattern COMMENT = Pattern.compile("#+(\\s.*)?");
+    private static final Pattern INVISIBLE = Pattern.compile("[\\p{Z}\\p{Cc}\\p{Cf}]");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{.*}}|\\$\\{.*}|\\$ANSIBLE_VAULT;.*");
+    private static final String REMEDY = ". Create it with \"openssl rand -hex 32\", and give every node the same file";
+
+    @Override
+    public ClusterSecret read() throws IOException {
+        byte[] bytes = readBytes();
+        String text = TextDecoder.decode(bytes)
+                .lines()
+                .filter(line -> !COMMENT.matcher(TextDecoder.trim(line)).matches())
+                .map(line -> INVISIBLE.matcher(line).replaceAll(""))
+                .collect(Collectors.joining());
+        boolean isText = TextDecoder.isFullyDecoded(text);
+        if (bytes.length > MAX_BYTES) {
+            throw invalid("is larger than " + (MAX_BYTES >> 10) + " KiB" + REMEDY);
+        }
+        if ((isText ? text.length() : bytes.length) < MIN_LENGTH) {
+            throw invalid("has fewer than " + MIN_LENGTH + " characters" + REMEDY);
+        }
+        if (PLACEHOLDER.matcher(text).matches()) {
+            throw invalid(
+                    "holds a template or an encrypted vault instead of the secret. Correct the step that installs it");
+        }
+        return new ClusterSecret(
+                isText ? Normalizer.normalize(text, Normalizer.Form.NFC).getBytes(StandardCharsets.UTF_8) : bytes);
+    }
+
+    private byte[] readBytes() throws IOException {
+        // Opening a named pipe would block the thread that the membership procedures need.
+        if (Files.exists(path) && !Files.isRegularFile(path)) {
+            throw invalid("is not a regular file" + REMEDY);
+        }
+        try (InputStream in = Files.newInputStream(path)) {
+            return in.readNBytes(MAX_BYTES + 1);
+        } catch (NoSuchFileException missing) {
+            throw invalid("does not exist" + REMEDY);
+        } catch (AccessDeniedException denied) {
+            throw invalid(
+                    "is not readable for the user " + System.getProperty("user.name") + ". Change its owner or group");
+        }
+    }
+
+    private IOException invalid(String problem) {
+        return new IOException(path + " (trestle.cluster.secret-file) " + problem);
+    }
+}
