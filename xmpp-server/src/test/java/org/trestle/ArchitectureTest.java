@@ -40,6 +40,7 @@ final class ArchitectureTest {
     private static final List<String> CORE_LAYERS = List.of(
             "stream..",
             "policy",
+            "lease",
             "endpoint..",
             "session",
             "session.binding",

@@ -49,6 +49,7 @@ public final class TableCatalog {
             Map.entry("callbridges", CONFIGURATION),
             Map.entry("callbridge-grants", CONFIGURATION),
             Map.entry("components", CONFIGURATION),
+            Map.entry("connector-leases", LIVE_STATE),
 
             // Tables of user accounts and their data.
             Map.entry(".auth", CONFIGURATION),

@@ -95,7 +95,7 @@ enum StateQuotaCategory {
             case "rooms", "room-occupants", "room-events" -> ROOMS;
             case OFFLINE_CLAIMS -> MESSAGES;
             case "pubsub-nodes" -> BELONGINGS;
-            case ARCHIVE_SENDERS -> SESSIONS;
+            case ARCHIVE_SENDERS, "connector-leases" -> SESSIONS;
             case ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> ACCOUNTS;
             default -> table.startsWith(OF_ROOM) ? ROOMS : belowLevel5(table);
         };

@@ -85,7 +85,7 @@ public final class BridgeService implements AutoCloseable {
         String site = config.site().isEmpty() ? null : config.site();
         connections = new ComponentLink(
                 new FailoverLink.Environment(
-                        new SystemTimers(loop), new NettyNodeDialer(loop, resolver, nodes), nodes, null),
+                        new SystemTimers(loop), new NettyNodeDialer(loop, resolver, nodes), nodes, null, ""),
                 DomainJid.of(domain),
                 secret,
                 site != null,

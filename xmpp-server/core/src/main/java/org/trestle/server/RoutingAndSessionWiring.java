@@ -27,6 +27,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.component.LeaseMonitor;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -48,6 +49,7 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -115,7 +117,8 @@ final class RoutingAndSessionWiring {
     private final ComponentNames names;
     private final Components components;
     private final ConnectorSessions connectors;
-    private final ListenerRegistration connectorEvents;
+    private final List<ListenerRegistration> connectorEvents;
+    private final LeaseMonitor leaseMonitor;
     private final StreamDrainer drainer;
     private final ComponentIqRequester requests;
     private final Supplier<List<String>> connected;
@@ -142,10 +145,19 @@ final class RoutingAndSessionWiring {
         connected = () -> names.connected(cluster.directory());
         RouteHooks hooks = new RouteHooks();
         LogDeliveryQueue fromLog = new LogDeliveryQueue(timers);
-        connectors = new ConnectorSessions(directory, endpoints, stanza -> hooks.applyFilters(stanza, null) == null);
-        connectorEvents = directory.listen(connectors);
+        ConnectorLeases leases = new ConnectorLeases(cluster, timers);
+        connectors =
+                new ConnectorSessions(directory, leases, endpoints, stanza -> hooks.applyFilters(stanza, null) == null);
+        connectorEvents = List.of(
+                directory.listen(connectors), leases.onEnded((address, session) -> connectors.onLeaseEnded(session)));
+        leaseMonitor = new LeaseMonitor(cluster, leases, endpoints, timers);
         DeliveryServices delivery = new DeliveryServices(
-                new CommitBatcher(timers, cluster.tables()::batch), fromLog, replicas, connectors, () -> federation);
+                new CommitBatcher(timers, cluster.tables()::batch),
+                fromLog,
+                replicas,
+                connectors,
+                leases,
+                () -> federation);
         FeatureServices services = new FeatureServices(
                 cluster,
                 dependencies.store(),
@@ -236,7 +248,8 @@ final class RoutingAndSessionWiring {
                 dependencies.mechanisms(),
                 domains,
                 features,
-                new ResumeHandler(cluster, sessions, endpoints, history, failover.remoteResumption()),
+                leases,
+                new ResumeHandler(cluster, sessions, endpoints, leases, history, failover.remoteResumption()),
                 dependencies.registry());
         components = new Components(
                 cluster,
@@ -246,6 +259,7 @@ final class RoutingAndSessionWiring {
                 context,
                 router.componentDelivery(),
                 connectors,
+                leases,
                 features.privileges()::connected);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
@@ -354,6 +368,7 @@ final class RoutingAndSessionWiring {
             guests.tick();
             if (cluster.serving()) {
                 connectors.tick();
+                leaseMonitor.tick();
             }
             tickTimer = timers.after(TICK, this::tick);
         }
@@ -454,7 +469,8 @@ final class RoutingAndSessionWiring {
         failover.stopAcceptingSessions();
         sessions.close();
         components.close();
-        connectorEvents.close();
+        connectorEvents.forEach(ListenerRegistration::close);
+        leaseMonitor.close();
         StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, text);
         if (nodeStopping) {
             sessions.disconnectAll(error);

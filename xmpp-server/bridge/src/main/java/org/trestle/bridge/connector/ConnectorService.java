@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,8 +48,10 @@ import org.trestle.bridge.link.NettyNodeDialer;
 import org.trestle.bridge.link.NodeListFile;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SniKeyManager;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.SelfSignedIdentityStore;
 import org.trestle.runtime.pki.TlsIdentityProvider;
@@ -70,6 +73,7 @@ public final class ConnectorService implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     private final Object lock = new Object();
+    private final String instance = newInstanceName();
     private final Path data;
     private final Executor blocking = BoundedExecutors.create("connector-resolver", 4, 256);
     private final EventLoopGroup group;
@@ -99,6 +103,13 @@ public final class ConnectorService implements AutoCloseable {
         sockets = new ListeningSockets(loop);
     }
 
+    /** Returns the host's name, with a suffix that tells several connectors on equally named hosts apart. */
+    private static String newInstanceName() {
+        String host = NodeConfig.hostName().replaceFirst("\\..*", "");
+        String suffix = "-" + HexFormat.of().toHexDigits((short) new SecureRandom().nextInt());
+        return LeaseRequest.isName(host + suffix) ? host + suffix : "connector" + suffix;
+    }
+
     private static SSLContext tlsContext(ConnectorConfig config, Path data) throws ConfigurationException {
         try {
             ServerIdentity identity = TlsIdentityProvider.configured(config.tls(), Instant.now());
@@ -123,7 +134,7 @@ public final class ConnectorService implements AutoCloseable {
     public void start() throws ConfigurationException {
         synchronized (lock) {
             try {
-                log.info("READY connector: {}", listen(config));
+                log.info("READY connector: {}; this instance is {}", listen(config), instance);
             } catch (ConfigurationException unavailable) {
                 close();
                 throw unavailable;
@@ -208,7 +219,7 @@ public final class ConnectorService implements AutoCloseable {
     }
 
     private FailoverLink.Environment environment() {
-        return new FailoverLink.Environment(new SystemTimers(loop), dialer, nodes, config.giveUpAfter());
+        return new FailoverLink.Environment(new SystemTimers(loop), dialer, nodes, config.giveUpAfter(), instance);
     }
 
     private LocalStream newComponentStream() {

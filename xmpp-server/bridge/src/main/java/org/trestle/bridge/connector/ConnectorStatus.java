@@ -32,7 +32,7 @@ record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, 
     }
 
     private PlainHttpEndpoint.Response health() {
-        boolean healthy = links.stream().allMatch(link -> link.node() != null);
+        boolean healthy = links.stream().allMatch(link -> link.node() != null || link.isStandby());
         String body = Json.text(Json.of(
                 "status",
                 links.isEmpty() ? "idle" : healthy ? "connected" : "disconnected",
@@ -44,7 +44,13 @@ record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, 
                 reloadFailed,
                 "streams",
                 links.stream()
-                        .map(link -> Json.of("peer", link.peer(), "node", Objects.toString(link.node(), "")))
+                        .map(link -> Json.of(
+                                "peer",
+                                link.peer(),
+                                "node",
+                                Objects.toString(link.node(), ""),
+                                "standby",
+                                link.isStandby()))
                         .toList()));
         return new PlainHttpEndpoint.Response(
                 healthy ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
@@ -59,7 +65,12 @@ record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, 
                 + byPeer(
                         "streams_disconnected",
                         "Local streams that no node serves.",
-                        link -> link.node() == null ? 1 : 0,
+                        link -> link.node() == null && !link.isStandby() ? 1 : 0,
+                        Double::sum)
+                + byPeer(
+                        "streams_standby",
+                        "Local streams that wait because another instance is active.",
+                        link -> link.isStandby() ? 1 : 0,
                         Double::sum)
                 + byPeer(
                         "backlog_bytes",

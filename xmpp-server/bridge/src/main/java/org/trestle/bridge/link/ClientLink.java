@@ -3,6 +3,7 @@ package org.trestle.bridge.link;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.protocol.connector.ConnectorProtocol;
@@ -24,6 +25,10 @@ import org.trestle.protocol.xml.XmlWriter;
  */
 public final class ClientLink extends FailoverLink {
     private static final Duration NEXT_NODE_DELAY = Duration.ofMillis(500);
+
+    /** How long the link repeats a bind request before its program gets the conflict. Smack waits 5 s for the answer. */
+    private static final Duration STANDBY_TIME = Duration.ofSeconds(4);
+
     private static final int MAX_EARLY_STANZAS = 256;
     private static final String SM = " xmlns='" + Namespaces.STREAM_MANAGEMENT + "'";
     private static final String HEARTBEAT = " " + ConnectorProtocol.HEARTBEAT_ATTRIBUTE + "='true'";
@@ -57,6 +62,9 @@ public final class ClientLink extends FailoverLink {
     private @Nullable Iq bindResult;
     private @Nullable String resumptionId;
     private boolean loginReported;
+    private boolean repeatsBind;
+    private long bindNanos;
+    private long lastBindNanos;
 
     /** The requests to resume whose connections were lost before their answers. Their nodes may still take the session. */
     private int abandonedResumptions;
@@ -78,7 +86,14 @@ public final class ClientLink extends FailoverLink {
 
     /** Binds a resource with this request (RFC 6120 7), now or when a node is available. */
     public void bind(Iq request) {
-        bindRequest = request;
+        Element.Builder bind = Element.of("bind", Namespaces.BIND)
+                .attribute(ConnectorProtocol.INSTANCE_ATTRIBUTE, environment.instance())
+                .attribute(ConnectorProtocol.LINK_ATTRIBUTE, uniqueName);
+        Objects.requireNonNull(request.child("bind", Namespaces.BIND))
+                .children()
+                .forEach(bind::child);
+        bindRequest = Iq.of(request.type(), request.from(), request.to(), request.id(), bind.build());
+        bindNanos = now();
         startSession();
     }
 
@@ -108,13 +123,25 @@ public final class ClientLink extends FailoverLink {
     void checkConnections() {
         for (NodeConnection connection : List.copyOf(connections)) {
             // A resumption is silent until the cluster has declared the previous node lost.
-            Duration timeout = connection == sending() ? FAILOVER_TIMEOUT : SILENCE_TIMEOUT;
+            Duration timeout = connection == sending() || (connection == current && isRepeatedBind())
+                    ? FAILOVER_TIMEOUT
+                    : SILENCE_TIMEOUT;
             if (connection.isSilentFor(timeout)) {
                 connection.abort("the node did not answer within " + timeout.toSeconds() + " s");
             } else if (connection == sending() && connection.isSilentFor(PROBE_AFTER)) {
                 requestAck(connection, output.added());
+            } else if (connection == sending()) {
+                connection.write(" ");
             }
         }
+        if (repeatsBind) {
+            startSession();
+        }
+    }
+
+    /** Returns whether the node has answered a bind request with a conflict, which it does at once or after a probe of 2 s. */
+    private boolean isRepeatedBind() {
+        return resumptionId == null && bindRequest != null && current != null && current.hasReportedConflict;
     }
 
     @Override
@@ -175,11 +202,14 @@ public final class ClientLink extends FailoverLink {
     }
 
     private void startSession() {
+        repeatsBind = false;
         if (current != null && resumptionId != null) {
             isResuming = true;
             current.write("<resume" + SM + XmlWriter.attribute("previd", resumptionId) + " h='"
-                    + Integer.toUnsignedString(received) + "'" + HEARTBEAT + "/>");
+                    + Integer.toUnsignedString(received) + "'" + HEARTBEAT
+                    + leaseRequest(false).xml() + "/>");
         } else if (current != null && bindRequest != null) {
+            lastBindNanos = now();
             current.write(StanzaResendBuffer.encode(bindRequest));
         }
     }
@@ -249,7 +279,13 @@ public final class ClientLink extends FailoverLink {
                 && stanza instanceof Iq iq
                 && !iq.isRequest()
                 && iq.id().equals(bindRequest.id())) {
-            if (iq.isError()) {
+            // The next answer would take as long as this one.
+            long nextAnswerNanos = now() + (now() - lastBindNanos);
+            if (isConflict(iq) && nextAnswerNanos - bindNanos < STANDBY_TIME.toNanos()) {
+                connection.hasReportedConflict = true;
+                repeatsBind = true;
+                onStandby();
+            } else if (iq.isError()) {
                 bindRequest = null;
                 listener.bound(iq);
             } else {
@@ -263,6 +299,11 @@ public final class ClientLink extends FailoverLink {
         }
     }
 
+    private static boolean isConflict(Iq answer) {
+        Element error = answer.isError() ? answer.child("error", Namespaces.CLIENT) : null;
+        return error != null && error.child("conflict", Namespaces.STANZA_ERRORS) != null;
+    }
+
     private enum Step {
         PLAINTEXT,
         STARTING_TLS,
@@ -274,6 +315,7 @@ public final class ClientLink extends FailoverLink {
     private final class Connection extends NodeConnection {
         private final StanzaReader reader = StanzaReader.ofClient(null);
         private Step step = Step.PLAINTEXT;
+        private boolean hasReportedConflict;
         private int reported = received;
 
         Connection(NodeAddress node) {

@@ -39,6 +39,12 @@ public final class ComponentLink extends FailoverLink {
     private static final Duration RETURN_DELAY_AFTER_STALL = Duration.ofMinutes(1);
 
     private static final Duration REFUSED_DELAY = Duration.ofSeconds(2);
+    /** A standby replaces its connections before the nodes end them for their incomplete handshakes. */
+    private static final Duration STANDBY_CONNECTION_TIME = Duration.ofSeconds(20);
+
+    /** Many programs do not connect again after {@code conflict}, which the node sends. */
+    private static final StreamFailure LEASE_ENDED = new StreamFailure("reset", ConnectorProtocol.LEASE_ENDED);
+
     private static final int MAX_NODE_REQUESTS = 1024;
     private static final String ACK_ID_PREFIX = "sequence-";
     private static final String PROBE_ID = "probe";
@@ -54,6 +60,8 @@ public final class ComponentLink extends FailoverLink {
     /** The position of the last stanza that a node has derived from its log. */
     private StanzaPosition position = StanzaPosition.START;
 
+    private boolean hasLease;
+    private boolean hasWaited;
     private long requestedCount;
     private long nextReturnNanos;
     private long newestSinceNanos;
@@ -117,13 +125,19 @@ public final class ComponentLink extends FailoverLink {
 
     @Override
     void checkConnections() {
-        Duration timeout =
-                connections.stream().anyMatch(ComponentLink::isResponsive) ? FAILOVER_TIMEOUT : SILENCE_TIMEOUT;
-        for (NodeConnection connection : List.copyOf(connections)) {
+        boolean hasAlternative = connections.stream().anyMatch(ComponentLink::isResponsive);
+        for (NodeConnection each : List.copyOf(connections)) {
+            Connection connection = (Connection) each;
+            // A node that sends heartbeats ends a silent connection just as early, so only a new one can keep the
+            // session.
+            Duration timeout =
+                    hasAlternative || (isTransparent() && connection.acknowledges) ? FAILOVER_TIMEOUT : SILENCE_TIMEOUT;
             if (connection.isSilentFor(timeout)) {
                 connection.abort("the node did not answer within " + timeout.toSeconds() + " s");
             } else if (connection.isAuthenticated()) {
-                ((Connection) connection).keepAlive();
+                connection.keepAlive();
+            } else {
+                connection.repeatHandshake();
             }
         }
         if (isStalled() && connections.stream().anyMatch(each -> each != sending() && isResponsive(each))) {
@@ -135,6 +149,32 @@ public final class ComponentLink extends FailoverLink {
             addresses().stream().limit(CONNECTIONS).forEach(this::connectIfDue);
         }
         closeSurplus();
+    }
+
+    /** The calls of the packaged bridge move elsewhere when it is lost, so the cluster must not wait for it. */
+    private boolean isTransparent() {
+        return environment.giveUpAfter() != null;
+    }
+
+    @Override
+    void beforeClose() {
+        if (hasLease) {
+            connections.stream()
+                    .filter(NodeConnection::isAuthenticated)
+                    .forEach(each -> each.write(ConnectorProtocol.RELEASE.toString()));
+        }
+    }
+
+    private void onOtherInstanceActive() {
+        if (newest == null) {
+            if (!hasWaited) {
+                log.info("another instance of {} is active; waiting as its standby", domain);
+            }
+            hasWaited = true;
+            onStandby();
+        } else if (!hasLease) {
+            fail(LEASE_ENDED); // Both instances were connected before the cluster's upgrade.
+        }
     }
 
     private List<NodeAddress> addresses() {
@@ -247,6 +287,9 @@ public final class ComponentLink extends FailoverLink {
         /** Whether the node speaks {@link ConnectorProtocol}, which a node of release 1.0 does not. */
         private boolean acknowledges;
 
+        private final long openedNanos = now();
+        private String digest = "";
+        private boolean isStandby;
         private boolean probed;
         private int received;
         private int reported;
@@ -264,16 +307,28 @@ public final class ComponentLink extends FailoverLink {
 
         @Override
         void onHeader(StartTag tag) {
-            // The calls of the packaged bridge move elsewhere when it is lost, so the cluster must not wait for it.
-            boolean isTransparent = environment.giveUpAfter() != null;
+            digest = ConnectorProtocol.handshake(String.valueOf(tag.attribute("id")), secret);
+            sendHandshake();
+        }
+
+        void repeatHandshake() {
+            if (isStandby && now() - openedNanos > STANDBY_CONNECTION_TIME.toNanos()) {
+                leave();
+            } else if (isStandby) {
+                isStandby = false;
+                sendHandshake();
+            }
+        }
+
+        private void sendHandshake() {
             write("<handshake " + ConnectorProtocol.HANDSHAKE_ATTRIBUTE + "='1'"
-                    + (isTransparent
+                    + (isTransparent()
                             ? XmlWriter.attribute(ConnectorProtocol.TRANSPARENT_ATTRIBUTE, "1")
-                                    + XmlWriter.attribute(ConnectorProtocol.LINK_ATTRIBUTE, uniqueName)
+                                    + leaseRequest(hasLease).xml()
                                     + positionAttribute()
                             : "")
                     + ">"
-                    + ConnectorProtocol.handshake(String.valueOf(tag.attribute("id")), secret) + "</handshake>");
+                    + digest + "</handshake>");
         }
 
         void keepAlive() {
@@ -299,8 +354,12 @@ public final class ComponentLink extends FailoverLink {
             if (!isAuthenticated()) {
                 if (tag.name().equals("handshake")) {
                     acknowledges = tag.attribute(ConnectorProtocol.HANDSHAKE_ATTRIBUTE) != null;
+                    hasLease |= tag.attribute(ConnectorProtocol.LEASE_ATTRIBUTE) != null;
                     markAuthenticated();
                     onAuthenticated(this, tag.attribute("node"));
+                } else if (tag.is(ConnectorProtocol.STANDBY.name(), ConnectorProtocol.NAMESPACE)) {
+                    isStandby = true;
+                    onOtherInstanceActive();
                 }
             } else if (tag.is("origin", ConnectorProtocol.NAMESPACE)) {
                 announced.add(new Origin(
@@ -353,6 +412,9 @@ public final class ComponentLink extends FailoverLink {
         @Override
         void onClosed(String reason) {
             StreamFailure failure = failure();
+            if (failure != null && failure.condition().equals("conflict") && isTransparent()) {
+                fail(LEASE_ENDED);
+            }
             ComponentLink.this.onClosed(
                     this,
                     failure != null && failure.isRefusal()

@@ -19,6 +19,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.Backoff;
 import org.trestle.base.time.Timers;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.NodeList;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -64,12 +65,14 @@ public abstract class FailoverLink {
      * @param timers runs its tasks on the link's thread
      * @param giveUpAfter how long the link may be unusable before it fails; null if it retries forever, even after the
      *     cluster has refused it
+     * @param instance names the connector in its requests for leases
      */
     public record Environment(
             Timers timers,
             NodeDialer dialer,
             KnownNodes nodes,
-            @Nullable Duration giveUpAfter) {}
+            @Nullable Duration giveUpAfter,
+            String instance) {}
 
     /** Receives the events of a link. */
     public interface Listener {
@@ -90,10 +93,16 @@ public abstract class FailoverLink {
      * The state of a link, for the operator.
      *
      * @param node the node to which the link sends, or null while it has none
+     * @param isStandby whether the link waits because another instance is active
      * @param failovers how often the link has continued on another connection
      */
     public record Status(
-            String peer, @Nullable NodeAddress node, long backlogBytes, Duration backlogAge, int failovers) {}
+            String peer,
+            @Nullable NodeAddress node,
+            boolean isStandby,
+            long backlogBytes,
+            Duration backlogAge,
+            int failovers) {}
 
     private enum State {
         OPEN,
@@ -133,6 +142,7 @@ public abstract class FailoverLink {
     private int sendingConnections;
     private long requestCount;
     private long usableNanos;
+    private long standbyUntilNanos;
 
     /** Since when acknowledgements can arrive over the sending connection. */
     private long awaitingAcksNanos;
@@ -172,6 +182,7 @@ public abstract class FailoverLink {
 
     /** Starts to connect. */
     public final void start() {
+        standbyUntilNanos = now();
         usableNanos = now();
         tick();
     }
@@ -198,6 +209,7 @@ public abstract class FailoverLink {
         return new Status(
                 peerName,
                 sending == null ? null : sending.node(),
+                isStandby(),
                 backlogBytes(),
                 backlogAge(),
                 Math.max(0, sendingConnections - 1));
@@ -269,6 +281,7 @@ public abstract class FailoverLink {
     }
 
     private void closeConnections() {
+        beforeClose();
         state = State.CLOSED;
         if (nextTick != null) {
             nextTick.cancel();
@@ -386,6 +399,23 @@ public abstract class FailoverLink {
         }
     }
 
+    final LeaseRequest leaseRequest(boolean isRenewal) {
+        return new LeaseRequest(environment.instance(), uniqueName, isRenewal);
+    }
+
+    /** Records a node's answer that another instance is active. A link does not give up while it gets these. */
+    final void onStandby() {
+        usableNanos = now();
+        standbyUntilNanos = now() + FAILOVER_TIMEOUT.toNanos();
+    }
+
+    private boolean isStandby() {
+        return sending == null && now() - standbyUntilNanos < 0;
+    }
+
+    /** Called before the link closes its connections for good. */
+    void beforeClose() {}
+
     /** Records that a node has accepted the peer. */
     final void onAccepted(NodeConnection connection) {
         failures.remove(connection.node());
@@ -475,7 +505,10 @@ public abstract class FailoverLink {
             }
         }
         Duration delay = refusals.contains(connection.node()) ? DOUBTED_REFUSAL_DELAY : refusedDelay();
-        retryAfterNanos.put(connection.node(), now() + (connection.wasAnswered() ? delay : TICK).toNanos());
+        boolean hasRefused = connection.wasAnswered()
+                && !connection.isSilentFor(FAILOVER_TIMEOUT)
+                && !(isStandby() && reason.equals(NodeConnection.CLOSED_HERE));
+        retryAfterNanos.put(connection.node(), now() + (hasRefused ? delay : TICK).toNanos());
         onConnectionLost(connection);
         connectIfNeeded();
     }

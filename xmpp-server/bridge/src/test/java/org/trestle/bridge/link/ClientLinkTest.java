@@ -86,7 +86,10 @@ final class ClientLinkTest {
         Socket b = nodes.socket("b");
         Socket c = logIn("c");
         assertTrue(b.closed);
-        assertEquals("<resume" + SM + " previd='session' h='1' heartbeat='true'/>", c.take());
+        assertEquals(
+                "<resume" + SM + " previd='session' h='1' heartbeat='true'"
+                        + link.leaseRequest(false).xml() + "/>",
+                c.take());
 
         c.send("<resumed" + SM + " h='1'/>");
         String resent = c.take();

@@ -32,7 +32,7 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
             new KnownNodes.Configured(addresses, addresses, List.of()), new NodeList(List.of()), saved::add);
 
     FailoverLink.Environment environment(@Nullable Duration giveUpAfter) {
-        return new FailoverLink.Environment(timers, this, known, giveUpAfter);
+        return new FailoverLink.Environment(timers, this, known, giveUpAfter, "host");
     }
 
     static final class Socket implements NodeSocket {

@@ -1,12 +1,12 @@
 package org.trestle.xmpp.component;
 
-import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -53,6 +53,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private int pings;
     private boolean hasRequestedSequence;
 
+    private boolean hasLease;
+    private boolean releasesLease;
     private boolean disconnected;
     private boolean finished;
     private boolean removedFromDirectory;
@@ -86,13 +88,14 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         }
     }
 
-    ComponentHandshakeResult accepted(NodeId self) {
+    ComponentHandshakeResult accepted(NodeId self, boolean withLease) {
+        hasLease = withLease;
         ConnectorAcknowledgements acks = connector;
         return acks == null
                 ? new ComponentHandshakeResult.Accepted(this)
                 : new ComponentHandshakeResult.Accepted(this, () -> {
                     restartIdleTimer();
-                    return acks.answerHandshake(self);
+                    return acks.answerHandshake(self, withLease);
                 });
     }
 
@@ -120,6 +123,10 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     public boolean nonza(Element element) {
+        if (element.is(ConnectorProtocol.RELEASE.name(), ConnectorProtocol.NAMESPACE)) {
+            releasesLease = true;
+            return true;
+        }
         Integer count = connector == null ? null : connector.acknowledgedBy(element);
         if (count != null) {
             written(count);
@@ -129,12 +136,13 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     protected void onTick() {
-        Duration timeout = ConnectorAcknowledgements.SILENCE_TIMEOUT;
-        if (connector != null && connector.isHandshakeAnswered() && isSilentFor(timeout)) {
-            end(StreamError.of(
-                    StreamError.Condition.CONNECTION_TIMEOUT,
-                    "nothing was received for " + timeout.toSeconds() + " s"));
+        if (connector != null && connector.isHandshakeAnswered()) {
+            abortSilentConnector();
         }
+    }
+
+    boolean releasesLease() {
+        return releasesLease;
     }
 
     String name() {
@@ -158,6 +166,12 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     @Override
     public void stanza(Stanza stanza) {
         if (isClosed()) {
+            return;
+        }
+        if (hasLease && context().replication().mayHaveFailedOver()) {
+            // After a pause, this node cannot know whether another instance has taken over.
+            end(StreamError.of(
+                    StreamError.Condition.SYSTEM_SHUTDOWN, "this node has lost quorum; connect to another node"));
             return;
         }
         context().tap().fromPeer(domain, stanza);

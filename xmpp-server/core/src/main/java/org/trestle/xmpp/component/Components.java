@@ -6,6 +6,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,12 +17,17 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Tables;
+import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.PendingUnbinds;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
@@ -33,12 +39,17 @@ import org.trestle.xmpp.stream.component.ConnectorHandshake;
 /**
  * Authenticates and registers the component connections of this node. A call bridge {@code cb1} connects as
  * {@code cb1.<a local domain>} with its own secret. Each of its connections, on any node, has a directory entry, and
- * the newest one is active.
+ * the newest one is active. Of the instances behind connectors, only the holder of the lease has connections.
  */
 public final class Components implements ComponentStreamBackend, AutoCloseable {
     /** The maximum number of connections of one component in the whole cluster. */
     public static final int MAX_CONNECTIONS = 32;
 
+    static final StreamError LEASE_ENDED =
+            StreamError.of(StreamError.Condition.CONFLICT, ConnectorProtocol.LEASE_ENDED);
+
+    private static final StreamError NO_ANSWER =
+            StreamError.of(StreamError.Condition.INTERNAL_SERVER_ERROR, "the cluster did not answer; try again");
     private static final Logger LOG = LoggerFactory.getLogger(Components.class);
 
     private final Cluster cluster;
@@ -48,6 +59,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final EndpointContext context;
     private final ComponentDelivery delivery;
     private final ConnectorSessions connectors;
+    private final ConnectorLeases leases;
     private final MissedStanzaCheck missedStanzas;
     private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
@@ -64,8 +76,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             EndpointContext context,
             ComponentDelivery delivery,
             ConnectorSessions connectors,
+            ConnectorLeases leases,
             Consumer<Endpoint> onConnected) {
         this.connectors = connectors;
+        this.leases = leases;
         this.missedStanzas = new MissedStanzaCheck(cluster, connectors, context.timers());
         this.onConnected = onConnected;
         this.cluster = cluster;
@@ -141,8 +155,59 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         }
         String id = newConnectionId(stream, connector);
         if (connector == null) {
-            return attach(stream, id, name, domain, null);
+            return attach(stream, id, name, domain, null, false);
         }
+        LeaseRequest request = stream.leaseRequest();
+        String session = ConnectorSessions.sessionOf(domain, id);
+        if (request == null || !(leases.isEnabled() || request.isRenewal())) {
+            return isExcluded(stream, domain, session)
+                    ? refused(
+                            StreamError.Condition.RESOURCE_CONSTRAINT,
+                            "another instance of " + domain
+                                    + " is active; upgrade and restart this connector to make it a standby")
+                    : attachConnector(stream, id, name, domain, connector, false);
+        }
+        return claim(new ConnectorLeases.Claim(domain, session, request, stream.peer()))
+                .thenComposeAsync(
+                        verdict -> switch (verdict) {
+                            case GRANTED -> attachConnector(stream, id, name, domain, connector, true);
+                            case STANDBY -> CompletableFuture.completedFuture(new ComponentHandshakeResult.Standby());
+                            case ENDED ->
+                                CompletableFuture.completedFuture(new ComponentHandshakeResult.Refused(LEASE_ENDED));
+                            case TOO_MANY_STANDBYS ->
+                                refused(
+                                        StreamError.Condition.RESOURCE_CONSTRAINT,
+                                        domain + " has too many standby instances; stop some of them");
+                        },
+                        stream.loop());
+    }
+
+    private CompletionStage<ConnectorLeases.Verdict> claim(ConnectorLeases.Claim claim) {
+        String domain = claim.address();
+        BooleanSupplier isOccupied = () -> cluster.directory().attachments(domain).stream()
+                .anyMatch(each -> ConnectorSessions.isConnector(each)
+                        && !ConnectorSessions.sessionOf(domain, each.connection())
+                                .equals(claim.session()));
+        // Every node must have withdrawn the former instance's presence before that of the new one arrives.
+        return leases.claim(claim, isOccupied)
+                .thenCompose(verdict -> verdict == ConnectorLeases.Verdict.GRANTED
+                                && !claim.request().isRenewal()
+                        ? cluster.tables()
+                                .awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS)
+                                .thenApply(applied -> verdict)
+                        : CompletableFuture.completedFuture(verdict));
+    }
+
+    /** Returns whether another instance's lease keeps a connector out, even one that does not know leases. */
+    private boolean isExcluded(XmppStream stream, String domain, String session) {
+        Lease lease = leases.of(domain);
+        return stream.isFromConnector()
+                && !lease.isHeldBy(session)
+                && (lease.holder() != null || !lease.successor().isEmpty());
+    }
+
+    private CompletionStage<ComponentHandshakeResult> attachConnector(
+            XmppStream stream, String id, String name, String domain, ConnectorHandshake connector, boolean hasLease) {
         return missedStanzas
                 .lacksStanzas(ConnectorSessions.sessionOf(domain, id), connector.position())
                 .thenComposeAsync(
@@ -150,7 +215,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                                 ? refused(
                                         StreamError.Condition.RESET,
                                         "this node lacks room stanzas that the component has missed; connect to another node")
-                                : attach(stream, id, name, domain, connector),
+                                : attach(stream, id, name, domain, connector, hasLease),
                         stream.loop());
     }
 
@@ -175,7 +240,12 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     }
 
     private CompletionStage<ComponentHandshakeResult> attach(
-            XmppStream stream, String id, String name, String domain, @Nullable ConnectorHandshake connector) {
+            XmppStream stream,
+            String id,
+            String name,
+            String domain,
+            @Nullable ConnectorHandshake connector,
+            boolean hasLease) {
         DomainJid server = DomainJid.of(domain.substring(name.length() + 1));
         ComponentConnection connection =
                 new ComponentConnection(id, name, DomainJid.of(domain), server, stream, connector, this);
@@ -185,29 +255,36 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         cluster.directory()
                 .attach(domain, id)
                 .whenComplete((attached, failed) ->
-                        connection.onLoop(() -> result.complete(attached(connection, failed == null))));
+                        connection.onLoop(() -> result.complete(attached(connection, failed == null, hasLease))));
         return result;
     }
 
-    private ComponentHandshakeResult attached(ComponentConnection connection, boolean done) {
-        if (done && !connection.isClosed()) {
+    private ComponentHandshakeResult attached(ComponentConnection connection, boolean done, boolean hasLease) {
+        // The lease may have changed before the connection was in the directory, where fencing would have found it.
+        String domain = connection.address().domain();
+        boolean isFenced = hasLease
+                ? !leases.of(domain).isHeldBy(connection.sessionId())
+                : isExcluded(connection.stream(), domain, connection.sessionId());
+        if (done && !isFenced && !connection.isClosed()) {
             LOG.info(
                     "component={} peer={} connected",
                     connection.address(),
                     connection.stream().peer());
             onConnected.accept(connection);
-            return connection.accepted(cluster.self());
+            return connection.accepted(cluster.self(), hasLease);
         }
         connection.closed();
         detach(connection);
-        return new ComponentHandshakeResult.Refused(
-                StreamError.of(StreamError.Condition.INTERNAL_SERVER_ERROR, "the cluster did not answer; try again"));
+        return new ComponentHandshakeResult.Refused(isFenced ? LEASE_ENDED : NO_ANSWER);
     }
 
     /** Unregisters a closed connection. Called once per connection, on its event loop. */
     void removeClosed(ComponentConnection connection) {
         if (connection.stream().endedByPeer()) {
             connectors.endedByPeer(connection);
+        }
+        if (connection.releasesLease()) {
+            leases.release(connection.address().domain(), connection.sessionId());
         }
         endpoints.remove(connection);
         count.decrementAndGet();

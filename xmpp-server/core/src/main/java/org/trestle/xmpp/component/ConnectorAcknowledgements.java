@@ -1,6 +1,5 @@
 package org.trestle.xmpp.component;
 
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
@@ -17,12 +16,6 @@ import org.trestle.xmpp.stream.XmppStream;
  * which the connector recognizes one that is resent over another connection. Confined to the connection's event loop.
  */
 final class ConnectorAcknowledgements {
-    /**
-     * How long a connector may be silent, although it writes several times per second. The node then closes the
-     * connection, so that its stanzas take the connector's other one.
-     */
-    static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(3);
-
     private final XmppStream stream;
 
     /** The announcements for the stanzas that the stream queues until the handshake is answered; null afterwards. */
@@ -49,9 +42,10 @@ final class ConnectorAcknowledgements {
     }
 
     /** Returns the answer to the handshake, followed by the announcements that had to wait for it. */
-    String answerHandshake(NodeId self) {
+    String answerHandshake(NodeId self, boolean hasLease) {
         String answer = "<handshake " + ConnectorProtocol.HANDSHAKE_ATTRIBUTE + "='1'"
-                + XmlWriter.attribute("node", self.value()) + "/>" + early;
+                + XmlWriter.attribute("node", self.value())
+                + (hasLease ? XmlWriter.attribute(ConnectorProtocol.LEASE_ATTRIBUTE, "1") : "") + "/>" + early;
         early = null;
         return answer;
     }

@@ -19,6 +19,7 @@ import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
@@ -36,7 +37,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     /** The size of the stanzas that this node keeps for all sessions together. The largest session loses its oldest first. */
     private static final long MAX_BYTES = 8 << 20;
 
-    /** How long a session without a connection stays in its rooms. Time in which this node does not serve does not count. */
+    /** How long a session with neither a lease nor a connection stays in its rooms. Time in which this node does not serve does not count. */
     private static final int RECONNECT_TIMEOUT_SECONDS = 10;
 
     /** How long the stanzas of such a session are kept, so that a connector that returns later learns that it has left. */
@@ -78,6 +79,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     private final ClusterSessionDirectory directory;
+    private final ConnectorLeases leases;
     private final Endpoints endpoints;
     private final Predicate<Stanza> isAllowed;
     private final List<Consumer<String>> endListeners = new CopyOnWriteArrayList<>();
@@ -89,9 +91,14 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     private int secondsSinceStart;
 
     /** @param isAllowed applies the routing filters to a stanza, on its recipient's event loop */
-    public ConnectorSessions(ClusterSessionDirectory directory, Endpoints endpoints, Predicate<Stanza> isAllowed) {
+    public ConnectorSessions(
+            ClusterSessionDirectory directory,
+            ConnectorLeases leases,
+            Endpoints endpoints,
+            Predicate<Stanza> isAllowed) {
 
         this.directory = directory;
+        this.leases = leases;
         this.endpoints = endpoints;
 
         this.isAllowed = isAllowed;
@@ -133,7 +140,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     public boolean isAlive(String id) {
         synchronized (lock) {
             Session session = sessions.get(id);
-            return newestConnection(id) != null
+            return isConnectedOrLeased(id)
                     || (session == null ? secondsSinceStart : session.secondsWithoutConnection)
                             < RECONNECT_TIMEOUT_SECONDS;
         }
@@ -159,8 +166,16 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
         return newest == null ? null : endpoints.get(newest.connection());
     }
 
+    private boolean isConnectedOrLeased(String id) {
+        return newestConnection(id) != null || leases.of(domainOf(id)).isHeldBy(id);
+    }
+
+    private static String domainOf(String id) {
+        return id.substring(Endpoint.COMPONENT_AUDIENCE.length(), id.indexOf('/'));
+    }
+
     private @Nullable ComponentConnectionEntry newestConnection(String id) {
-        String domain = id.substring(Endpoint.COMPONENT_AUDIENCE.length(), id.indexOf('/'));
+        String domain = domainOf(id);
         for (ComponentConnectionEntry connection : directory.attachments(domain)) {
             if (sessionOf(domain, connection.connection()).equals(id)) {
                 return connection;
@@ -275,9 +290,22 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
         synchronized (lock) {
             Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
             updateReceiver(id, session);
-            boolean hasEnded = session.endedConnection.equals(connection) && newestConnection(id) == null;
+            boolean hasEnded = (session.endedConnection.equals(connection)
+                            || leases.of(domainOf(id)).wasHeldBy(id))
+                    && newestConnection(id) == null;
             session.secondsWithoutConnection = hasEnded ? RECONNECT_TIMEOUT_SECONDS : 0;
             return hasEnded;
+        }
+    }
+
+    /** Ends a session that has lost its lease, now or with its last connection. */
+    public void onLeaseEnded(String id) {
+        if (isSession(id) && newestConnection(id) == null) {
+            synchronized (lock) {
+                sessions.computeIfAbsent(id, first -> new Session(0)).secondsWithoutConnection =
+                        RECONNECT_TIMEOUT_SECONDS;
+            }
+            endListeners.forEach(listener -> listener.accept(id));
         }
     }
 
@@ -294,7 +322,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
             for (Map.Entry<String, Session> each : List.copyOf(sessions.entrySet())) {
                 String id = each.getKey();
                 Session session = each.getValue();
-                if (newestConnection(id) != null) {
+                if (isConnectedOrLeased(id)) {
                     session.secondsWithoutConnection = 0;
                 } else if (++session.secondsWithoutConnection == RECONNECT_TIMEOUT_SECONDS) {
                     ended.add(id);

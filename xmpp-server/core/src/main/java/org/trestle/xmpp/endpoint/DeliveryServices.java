@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint;
 import java.util.function.Supplier;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.lease.ConnectorLeases;
 
 /**
  * The parts through which the router and the features reach recipients other than by a direct write.
@@ -16,6 +17,7 @@ public record DeliveryServices(
         LogDeliveryQueue fromLog,
         SessionReplicas replicas,
         ConnectorSessions connectors,
+        ConnectorLeases leases,
         Supplier<FederationGateway> federation) {
     /** Returns the gateway through which stanzas reach other XMPP servers. */
     public FederationGateway remoteDomains() {

@@ -59,6 +59,12 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
      */
     public static final String COMPONENT_AUDIENCE = "@";
 
+    /** How long a connector may be silent, although it writes several times per second. Its connection is closed then. */
+    public static final Duration CONNECTOR_SILENCE_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Keeps a tick that comes slightly early from postponing a timeout until the next one. */
+    private static final Duration HALF_TICK = Duration.ofMillis(500);
+
     /** The slowest rate at which a peer may read the output that precedes a request which it must answer. */
     private static final long MIN_READ_BYTES_PER_SECOND = 4 * 1024;
 
@@ -472,9 +478,16 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         return keepAlive.hasReceivedSince(moment);
     }
 
-    /** Returns whether nothing was received for this long. Time in which reading was paused does not count. */
-    protected final boolean isSilentFor(Duration time) {
-        return !backpressure.isPaused() && !pending.isFull() && context.nanos() - lastReceivedNanos() > time.toNanos();
+    /** Closes the connection of a connector that has fallen silent. Time in which reading was paused does not count. */
+    protected final void abortSilentConnector() {
+        if (!backpressure.isPaused()
+                && !pending.isFull()
+                && context.nanos() - lastReceivedNanos()
+                        > CONNECTOR_SILENCE_TIMEOUT.minus(HALF_TICK).toNanos()) {
+            abortConnection(StreamError.of(
+                    StreamError.Condition.CONNECTION_TIMEOUT,
+                    "nothing was received for " + CONNECTOR_SILENCE_TIMEOUT.toSeconds() + " s"));
+        }
     }
 
     /** Starts to count the peer's silence from now, because it has been waiting for this node. */

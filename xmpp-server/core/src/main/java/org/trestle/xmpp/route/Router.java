@@ -89,6 +89,7 @@ public final class Router implements StanzaRouter {
     private final ListenerRegistration subscription;
     private final ListenerRegistration bufferSubscription;
     private final ListenerRegistration servingSubscription;
+    private final ListenerRegistration leaseSubscription;
 
     /**
      * Creates the router. It receives nothing from other nodes until {@link #receiveFrames} is called.
@@ -201,6 +202,8 @@ public final class Router implements StanzaRouter {
                 services,
                 hooks);
         subscription = directory.listen(presenceTracker);
+        leaseSubscription =
+                dependencies.delivery().leases().onEnded((address, session) -> presenceTracker.onLeaseEnded(address));
         servingSubscription = dependencies.cluster().onServing(presenceTracker::onServingChanged);
         bufferSubscription = directory.listen(failoverBuffer);
         bus = dependencies.cluster().bus();
@@ -711,6 +714,7 @@ public final class Router implements StanzaRouter {
         components.close();
         bufferSubscription.close();
         servingSubscription.close();
+        leaseSubscription.close();
         logDispatcher.close();
     }
 }

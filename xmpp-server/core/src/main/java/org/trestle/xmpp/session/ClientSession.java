@@ -287,7 +287,7 @@ public final class ClientSession extends Endpoint implements UserSession {
      * Ends the session because a new one has its full JID. Its waiting stanzas would arrive behind those of the new
      * session, so they are discarded if the client knows that they are unacknowledged (XEP-0198 4). Thread-safe.
      */
-    void closeAsReplaced(StreamError error) {
+    public void closeAsReplaced(StreamError error) {
         onLoop(() -> {
             discardsWaitingStanzas = !isClosed() && manager.isEnabled();
             end(error);
@@ -470,6 +470,9 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     protected void onTick() {
+        if (stream().leaseRequest() != null && lifecycle.phase() != Phase.ESTABLISHED) {
+            restartIdleTimer(); // The stream does not read while the session is bound or restored.
+        }
         manager.tick();
         onPeerProgress();
         RebindOrderGuard guard = rebindGuard;
@@ -487,12 +490,22 @@ public final class ClientSession extends Endpoint implements UserSession {
             abortConnection(StreamError.of(
                     StreamError.Condition.CONNECTION_TIMEOUT,
                     "the client did not answer an acknowledgement request in time"));
+        } else if (expectsHeartbeats()) {
+            abortSilentConnector();
         }
+    }
+
+    /** A connector that asks for a lease writes several times per second. */
+    private boolean expectsHeartbeats() {
+        return stream().leaseRequest() != null && isConnected() && lifecycle.phase() == Phase.ESTABLISHED;
     }
 
     @Override
     protected long nanosUntilOwnCheck() {
-        if (!manager.isIdle() || rebindGuard != null || (pacedOutput != null && pacedOutput.isWaiting())) {
+        if (!manager.isIdle()
+                || expectsHeartbeats()
+                || rebindGuard != null
+                || (pacedOutput != null && pacedOutput.isWaiting())) {
             return 0;
         }
         Instant until = stream().validUntil();

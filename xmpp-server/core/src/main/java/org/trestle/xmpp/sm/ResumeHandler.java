@@ -4,12 +4,15 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.base.budget.Priority;
 import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAdmission;
 import org.trestle.xmpp.session.Sessions;
@@ -24,6 +27,7 @@ public final class ResumeHandler implements SessionResumer {
     private final Cluster cluster;
     private final Sessions sessions;
     private final Endpoints endpoints;
+    private final ConnectorLeases leases;
     private final EndedSessionHandledCounts history;
     private final RemoteResumption remote;
 
@@ -31,23 +35,45 @@ public final class ResumeHandler implements SessionResumer {
             Cluster cluster,
             Sessions sessions,
             Endpoints endpoints,
+            ConnectorLeases leases,
             EndedSessionHandledCounts history,
             RemoteResumption remote) {
         this.cluster = cluster;
         this.sessions = sessions;
         this.endpoints = endpoints;
+        this.leases = leases;
         this.history = history;
         this.remote = remote;
     }
 
     @Override
     public CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String resumptionId, int handled) {
+        LeaseRequest request = stream.leaseRequest();
+        Binding binding = request == null ? null : ResumptionIds.find(cluster.directory(), account, resumptionId);
+        if (request != null
+                && binding != null
+                && binding.account().equals(account.toString())
+                && leases.isEnabled()
+                && sessions.priorityOf(account) == Priority.RESERVED) {
+            String address = ConnectorLeases.addressOf(binding);
+            if (leases.of(address).wasHeldBy(binding.session())) {
+                return CompletableFuture.completedFuture(
+                        new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, null));
+            }
+            // The renewal only keeps a standby away while the session moves, so the resumption does not wait for it.
+            leases.renew(new ConnectorLeases.Claim(address, binding.session(), request, stream.peer()));
+        }
+        return findAndResume(stream, account, resumptionId, handled);
+    }
+
+    private CompletionStage<ResumeResult> findAndResume(
+            XmppStream stream, BareJid account, String resumptionId, int handled) {
         String id = ResumptionIds.sessionId(resumptionId);
         if (remote.isIncoming(id)) {
             // The session is still moving here for an earlier resumption attempt. Retry shortly, on the stream's event
             // loop.
             return Retry.pause(sessions.context().timers(), RETRY_DELAY)
-                    .thenComposeAsync(elapsed -> resume(stream, account, resumptionId, handled), stream.loop());
+                    .thenComposeAsync(elapsed -> findAndResume(stream, account, resumptionId, handled), stream.loop());
         }
         ClientSession local = endpoints.get(id) instanceof ClientSession session
                         && mayResumeAs(session.address().bareJid(), account)

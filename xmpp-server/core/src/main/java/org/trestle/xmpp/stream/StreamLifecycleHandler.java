@@ -15,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
@@ -53,6 +54,7 @@ public final class StreamLifecycleHandler implements XmppStream {
     private boolean abandoned;
     private volatile boolean endedByPeer;
     private volatile boolean fromConnector;
+    private volatile @Nullable LeaseRequest leaseRequest;
 
     public StreamLifecycleHandler(
             StreamTransport transport,
@@ -427,6 +429,15 @@ public final class StreamLifecycleHandler implements XmppStream {
                             HEARTBEAT_INTERVAL.toMillis(),
                             TimeUnit.MILLISECONDS);
         }
+    }
+
+    public void leaseRequest(@Nullable LeaseRequest request) {
+        leaseRequest = request;
+    }
+
+    @Override
+    public @Nullable LeaseRequest leaseRequest() {
+        return leaseRequest;
     }
 
     public void markAsConnector() {

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.stanza.Stanza;
 
 /**
@@ -61,6 +62,11 @@ public interface XmppStream {
     /** Returns whether the peer is a connector, which hides a disconnection from its program. Thread-safe. */
     default boolean isFromConnector() {
         return false;
+    }
+
+    /** Returns the connector's request for a lease, or null if the peer has made none. Thread-safe. */
+    default @Nullable LeaseRequest leaseRequest() {
+        return null;
     }
 
     /** Reports socket writes to {@code watch} from now on. Only TCP streams report them. */

@@ -1,6 +1,7 @@
 package org.trestle.protocol.connector;
 
 import org.trestle.base.crypto.Digests;
+import org.trestle.protocol.xml.Element;
 
 /**
  * The names in the extensions with which a peer survives the failure of its node; see {@code
@@ -26,6 +27,22 @@ public final class ConnectorProtocol {
 
     /** The attribute of {@code <enable/>} and {@code <resume/>} (XEP-0198) that requests heartbeats. */
     public static final String HEARTBEAT_ATTRIBUTE = "heartbeat";
+
+    /** The attribute of a {@link LeaseRequest} that names the connector. */
+    public static final String INSTANCE_ATTRIBUTE = "instance";
+
+    /** The attribute of a handshake's answer that grants the lease, and of the link's later handshakes. */
+    public static final String LEASE_ATTRIBUTE = "lease";
+
+    /** Answers a handshake while another instance is active. The connector may repeat the handshake on the same stream. */
+    public static final Element STANDBY = Element.of("standby", NAMESPACE).build();
+
+    /** Tells a node that the component has gone, so that its lease ends when this connection closes. */
+    public static final Element RELEASE = Element.of("release", NAMESPACE).build();
+
+    /** The text of the stream error for a session that has lost its lease. */
+    public static final String LEASE_ENDED =
+            "the cluster has ended this session, because it was unreachable or another instance has taken over; connect again";
 
     private ConnectorProtocol() {}
 

@@ -184,7 +184,8 @@ public record NodeConfig(
         return name;
     }
 
-    private static String hostName() {
+    /** Returns the name of this machine. It may wait for DNS. */
+    public static String hostName() {
         try {
             return InetAddress.getLocalHost().getHostName();
         } catch (UnknownHostException unresolvable) {

@@ -62,7 +62,7 @@ final class Connector extends Peer implements ClientLink.LoginListener {
         Collections.rotate(nodes, world.random().nextInt(nodes.size()));
         KnownNodes known =
                 new KnownNodes(new KnownNodes.Configured(nodes, nodes, List.of()), new NodeList(List.of()), list -> {});
-        environment = new FailoverLink.Environment(world.timers(), dialer, known, GIVE_UP_AFTER);
+        environment = new FailoverLink.Environment(world.timers(), dialer, known, GIVE_UP_AFTER, name);
         tokenizer.append(bytes("<stream:stream xmlns='jabber:client' xmlns:stream='" + Namespaces.STREAM + "'>"));
         tokenizer.next();
     }

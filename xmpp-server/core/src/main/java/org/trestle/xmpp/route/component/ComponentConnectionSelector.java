@@ -9,6 +9,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.route.bus.RouteMeters;
 
 /** Knows which connections of a component can get stanzas, and whether a component without one is expected back. Thread-safe. */
@@ -20,6 +21,7 @@ final class ComponentConnectionSelector {
     private static final int CLOSED_RETENTION_SECONDS = 30;
 
     private final Cluster cluster;
+    private final ConnectorLeases leases;
     private final Endpoints endpoints;
     private final RouteMeters meters;
 
@@ -35,8 +37,9 @@ final class ComponentConnectionSelector {
     /** For each component, the number of stanzas that were returned since the last log message. */
     private final Map<String, Integer> bouncedCounts = new ConcurrentHashMap<>();
 
-    ComponentConnectionSelector(Cluster cluster, Endpoints endpoints, RouteMeters meters) {
+    ComponentConnectionSelector(Cluster cluster, ConnectorLeases leases, Endpoints endpoints, RouteMeters meters) {
         this.cluster = cluster;
+        this.leases = leases;
         this.endpoints = endpoints;
         this.meters = meters;
     }
@@ -90,7 +93,7 @@ final class ComponentConnectionSelector {
     }
 
     boolean isReconnecting(String domain) {
-        return reconnecting.containsKey(domain);
+        return reconnecting.containsKey(domain) || leases.of(domain).isInUse();
     }
 
     /** Starts to wait for a component that has lost a connection. */
@@ -113,10 +116,9 @@ final class ComponentConnectionSelector {
     void tick() {
         for (String domain : List.copyOf(bouncedCounts.keySet())) {
             LOG.warn(
-                    "component={} did not reconnect within {} s, or its buffer was full: {} stanzas for it were returned to "
+                    "component={} did not reconnect in time, or its buffer was full: {} stanzas for it were returned to "
                             + "their senders; a second connection to another node would prevent this",
                     domain,
-                    RECONNECT_TIMEOUT_SECONDS,
                     bouncedCounts.remove(domain));
         }
         countDown(reconnecting);

@@ -64,10 +64,13 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         this.link = link;
         draining = new DrainingNodes(cluster.tables());
         receipts = new ComponentDeliveryAckSender(link, parts.timers());
-        connections = new ComponentConnectionSelector(cluster, parts.endpoints(), meters);
+        connections = new ComponentConnectionSelector(cluster, parts.delivery().leases(), parts.endpoints(), meters);
         transfers = new ComponentTransfers(cluster, link, delivery);
         services = new ComponentQueue.Services(connections, transfers, parts.memory(), bounces);
-        subscriptions = List.of(cluster.directory().listen(this), cluster.onServing(this::onServingChanged));
+        subscriptions = List.of(
+                cluster.directory().listen(this),
+                cluster.onServing(this::onServingChanged),
+                parts.delivery().leases().onEnded((address, session) -> advanceQueues()));
         // A component may have lost its connection with this node's previous process.
         cluster.directory().disconnectedComponents().forEach(connections::expectReconnect);
     }

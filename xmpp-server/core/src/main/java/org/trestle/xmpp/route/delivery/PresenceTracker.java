@@ -29,6 +29,7 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionBudgets;
@@ -81,6 +82,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
 
     private final ComponentDepartures departures = new ComponentDepartures();
     private final AwaitedConnectors awaited = new AwaitedConnectors();
+    private final ConnectorLeases leases;
     private final BooleanSupplier serving;
     private final ResourceBudget budget;
     private final ComponentDepartureAnnouncer announcer;
@@ -113,6 +115,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         this.subscriptions = subscriptions;
         this.router = router;
         this.isRemote = isRemote;
+        this.leases = dependencies.delivery().leases();
         this.serving = dependencies.cluster()::serving;
         this.self = dependencies.cluster()::self;
         this.directory = dependencies.cluster().directory();
@@ -386,7 +389,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (serving.getAsBoolean()) {
             announcer.tick();
             awaited.tick().stream()
-                    .filter(domain -> directory.active(domain) == null)
+                    .filter(domain -> !isConnectedOrLeased(domain))
                     .forEach(this::onComponentEnded);
         }
     }
@@ -419,7 +422,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
 
     private boolean exists(PresenceSenderIdentity from) {
         if (!domains.test(from.jid().domain())) {
-            return directory.active(from.jid().domain()) != null
+            return isConnectedOrLeased(from.jid().domain())
                     || awaited.contains(from.jid().domain());
         }
         if (!(from.jid() instanceof FullJid full)) {
@@ -538,8 +541,21 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (!isAttachedHere(attachment.domain())) {
             ledger.removeAudience(audience(attachment.domain()));
         }
-        if (directory.active(attachment.domain()) == null && !awaited.await(attachment, cause)) {
+        boolean hasLostLease = leases.of(attachment.domain())
+                .wasHeldBy(ConnectorSessions.sessionOf(attachment.domain(), attachment.connection()));
+        if (!isConnectedOrLeased(attachment.domain()) && (hasLostLease || !awaited.await(attachment, cause))) {
             onComponentEnded(attachment.domain());
+        }
+    }
+
+    private boolean isConnectedOrLeased(String domain) {
+        return directory.active(domain) != null || leases.of(domain).holder() != null;
+    }
+
+    /** Withdraws the presence of a component that has lost its lease, unless the end of its last connection will do that. */
+    public void onLeaseEnded(String address) {
+        if (ConnectorLeases.isComponent(address) && directory.active(address) == null) {
+            onComponentEnded(address);
         }
     }
 

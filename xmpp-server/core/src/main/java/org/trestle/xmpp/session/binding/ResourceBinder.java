@@ -9,11 +9,14 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.StateBudgets;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.policy.SessionSettings;
@@ -47,6 +50,7 @@ final class ResourceBinder {
     private final Sessions sessions;
     private final Cluster cluster;
     private final Endpoints endpoints;
+    private final ConnectorLeases leases;
     private final SessionSettings settings;
     private final SessionLivenessProbe livenessProbe;
     private final Predicate<BareJid> isInfrastructure;
@@ -62,11 +66,13 @@ final class ResourceBinder {
             Sessions sessions,
             Cluster cluster,
             Endpoints endpoints,
+            ConnectorLeases leases,
             SessionSettings settings,
             Predicate<BareJid> isInfrastructure) {
         this.sessions = sessions;
         this.cluster = cluster;
         this.endpoints = endpoints;
+        this.leases = leases;
         this.settings = settings;
         this.livenessProbe = new SessionLivenessProbe(cluster, endpoints, sessions.context());
         this.isInfrastructure = isInfrastructure;
@@ -87,6 +93,17 @@ final class ResourceBinder {
             return result;
         }
         Binding previous = cluster.directory().binding(account.toString(), jid.resource());
+        LeaseRequest request = stream.leaseRequest();
+        if (request != null && leases.isEnabled() && isInfrastructure.test(account)) {
+            bindWithLease(new BindRequest(stream, ConflictPolicy.REFUSE, 1, result), jid, request, previous);
+            return result;
+        }
+        Lease lease = leases.of(jid.toString());
+        Lease.Holder holder = lease.holder();
+        if (holder == null ? !lease.successor().isEmpty() : !holder.isOverdue()) {
+            result.complete(refused(RESOURCE_IN_USE)); // A holder that is changing its node would fail the probe.
+            return result;
+        }
         if (previous != null && isInfrastructure.test(account)) {
             BindRequest claim = new BindRequest(stream, ConflictPolicy.REPLACE, 1, result);
             livenessProbe
@@ -107,6 +124,66 @@ final class ResourceBinder {
             claim(claim, jid);
         }
         return result;
+    }
+
+    /** Binds the resource of a service account behind a connector, if that instance gets the lease. */
+    private void bindWithLease(BindRequest bind, FullJid jid, LeaseRequest request, @Nullable Binding previous) {
+        StanzaError full = previous == null ? checkLimits(jid) : null;
+        if (full != null) {
+            bind.result.complete(refused(full));
+            return;
+        }
+        ConnectorLeases.Claim claim =
+                new ConnectorLeases.Claim(jid.toString(), newSessionId(bind, jid), request, bind.stream.peer());
+        isOccupied(claim, previous)
+                .thenCompose(isOccupied -> leases.claim(claim, () -> isOccupied))
+                .whenCompleteAsync(
+                        (verdict, failed) -> {
+                            if (verdict == ConnectorLeases.Verdict.GRANTED) {
+                                commit(
+                                        bind,
+                                        jid,
+                                        claim.session(),
+                                        previous,
+                                        previous == null ? null : previous.session());
+                            } else if (verdict == ConnectorLeases.Verdict.STANDBY) {
+                                bind.result.complete(new BindResult.Standby());
+                            } else if (failed != null) {
+                                bind.result.complete(refused(CommitFailureStanzaErrors.error(
+                                        failed, "the cluster did not answer; try again")));
+                            } else {
+                                bind.result.complete(refused(StanzaError.of(
+                                        Condition.RESOURCE_CONSTRAINT,
+                                        "this resource has too many standby instances; stop some of them")));
+                            }
+                        },
+                        bind.stream.loop());
+        bind.result.thenAccept(result -> {
+            if (result instanceof BindResult.Refused) {
+                leases.release(claim.address(), claim.session());
+            }
+        });
+    }
+
+    /** Returns whether the session that has the resource now keeps the claimant from binding it. */
+    private CompletionStage<Boolean> isOccupied(ConnectorLeases.Claim claim, @Nullable Binding previous) {
+        Lease lease = leases.of(claim.address());
+        Lease.Holder holder = lease.holder();
+        if (previous == null) {
+            // After a restart of all nodes, a connector need not wait until the lease of its own lost session expires.
+            return holder != null
+                            && holder.instance().name().equals(claim.request().instance())
+                    ? leases.release(claim.address(), holder.session()).thenApply(released -> false)
+                    : CompletableFuture.completedFuture(false);
+        }
+        if (holder != null) {
+            return CompletableFuture.completedFuture(
+                    !holder.link().equals(claim.request().link()));
+        }
+        // A former holder is fenced when its node has ended the session, or has been declared lost.
+        return lease.wasHeldBy(previous.session())
+                ? CompletableFuture.completedFuture(!previous.waiting())
+                : livenessProbe.isAlive(previous);
     }
 
     BindResult refused(StanzaError error) {
@@ -155,24 +232,40 @@ final class ResourceBinder {
     }
 
     private void claim(BindRequest claim, FullJid jid) {
-        ClusterSessionDirectory directory = cluster.directory();
-        String account = jid.bareJid().toString();
-        Binding previous = directory.binding(account, jid.resource());
+        Binding previous = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
+        StanzaError full = previous == null ? checkLimits(jid) : null;
+        if (full == null) {
+            commit(claim, jid, newSessionId(claim, jid), previous, detachedSessionId(previous));
+        } else {
+            claim.result.complete(refused(full));
+        }
+    }
+
+    /** Returns why the account cannot have one more session, or null. */
+    private @Nullable StanzaError checkLimits(FullJid jid) {
         int maxSessions =
                 Math.max(settings.maxSessions(), isInfrastructure.test(jid.bareJid()) ? MAX_SERVICE_SESSIONS : 0);
-        if (previous == null && directory.bindings(account).size() >= maxSessions) {
-            claim.result.complete(refused(StanzaError.of(
+        if (cluster.directory().bindings(jid.bareJid().toString()).size() >= maxSessions) {
+            return StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT,
-                    "this account has reached its limit of " + maxSessions + " sessions")));
-            return;
+                    "this account has reached its limit of " + maxSessions + " sessions");
         }
-        if (previous == null && !cluster.tables().admits(StateBudgets.STATE_SESSIONS, sessions.priorityOf(jid))) {
-            claim.result.complete(refused(StanzaError.of(
-                    Condition.RESOURCE_CONSTRAINT,
-                    "the cluster has no memory left for more sessions; try again later")));
-            return;
-        }
-        String id = DeviceNames.sessionId(cluster.self() + "." + names.of(8), jid, claim.stream.credential());
+        return cluster.tables().admits(StateBudgets.STATE_SESSIONS, sessions.priorityOf(jid))
+                ? null
+                : StanzaError.of(
+                        Condition.RESOURCE_CONSTRAINT,
+                        "the cluster has no memory left for more sessions; try again later");
+    }
+
+    private String newSessionId(BindRequest claim, FullJid jid) {
+        return DeviceNames.sessionId(cluster.self() + "." + names.of(8), jid, claim.stream.credential());
+    }
+
+    /** @param replaceable the session that may be replaced whatever the policy is */
+    private void commit(
+            BindRequest claim, FullJid jid, String id, @Nullable Binding previous, @Nullable String replaceable) {
+        ClusterSessionDirectory directory = cluster.directory();
+        String account = jid.bareJid().toString();
         ClientSession session = sessions.create(id, jid, claim.stream, SessionLifecycle.Phase.BINDING);
         if (previous != null) {
             session.guardOrderAfterRebind(previous.waiting() || !previous.node().equals(cluster.self()));
@@ -183,13 +276,12 @@ final class ResourceBinder {
                         .bind(account, jid.resource(), session.id(), SessionAvailabilityCodec.connected())
                         .thenApply(Optional::of)
                 : directory.bindFree(
-                        account,
-                        jid.resource(),
-                        session.id(),
-                        SessionAvailabilityCodec.connected(),
-                        detachedSessionId(previous));
+                        account, jid.resource(), session.id(), SessionAvailabilityCodec.connected(), replaceable);
         bound.whenComplete((binding, failed) -> session.onLoop(() -> {
-            if (failed != null || session.isClosed() || claim.stream.hasEnded()) {
+            if (failed != null
+                    || session.isClosed()
+                    || claim.stream.hasEnded()
+                    || leases.of(jid.toString()).wasHeldBy(id)) {
                 failed(claim, session, failed);
             } else if (binding.isEmpty()) {
                 // Another session bound the resource first, so this one has no directory entry. Mark it as established,

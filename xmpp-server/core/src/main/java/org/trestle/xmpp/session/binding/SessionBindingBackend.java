@@ -16,6 +16,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;
@@ -58,6 +59,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
             SaslMechanisms mechanisms,
             LocalDomains domains,
             StreamNegotiationHooks features,
+            ConnectorLeases leases,
             SessionResumer resumer,
             MeterRegistry registry) {
         this.cluster = cluster;
@@ -67,7 +69,8 @@ public final class SessionBindingBackend implements ClientStreamBackend {
         this.features = features;
         this.resumer = resumer;
         this.admission = sessions.admission();
-        this.binder = new ResourceBinder(sessions, cluster, endpoints, sessions.settings(), features::isInfrastructure);
+        this.binder = new ResourceBinder(
+                sessions, cluster, endpoints, leases, sessions.settings(), features::isInfrastructure);
         this.inlineSessions = new InlineBinder(
                 cluster.directory(), features, sessions.context().limits().idleTimeout(), this::bind);
         this.reservations = new BackgroundTaskHealth("reserved-addresses", registry);

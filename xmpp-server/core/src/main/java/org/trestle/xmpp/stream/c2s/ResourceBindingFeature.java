@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream.c2s;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Iq;
@@ -81,6 +82,8 @@ final class ResourceBindingFeature implements StreamFeature {
             stream.answer(error.error(iq));
             return;
         }
+        Element bind = iq.child("bind", Namespaces.BIND);
+        stream.leaseRequest(bind == null ? null : LeaseRequest.read(bind::attribute));
         stream.await(
                 host.bind(stream, account, request.resource()), (result, failure) -> bindDone(iq, account, result));
     }
@@ -95,6 +98,11 @@ final class ResourceBindingFeature implements StreamFeature {
             });
             negotiation.completed(this);
             negotiation.closeIfRevoked();
+        } else if (result instanceof BindResult.Standby) {
+            stream.answer(StanzaError.of(
+                            Condition.CONFLICT,
+                            "another instance is active with this resource; log in again to remain its standby")
+                    .error(iq));
         } else if (result instanceof BindResult.Refused refused) {
             String text = refused.error().text();
             host.logins()

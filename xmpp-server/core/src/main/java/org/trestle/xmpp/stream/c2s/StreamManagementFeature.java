@@ -3,6 +3,7 @@ package org.trestle.xmpp.stream.c2s;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
@@ -168,6 +169,7 @@ final class StreamManagementFeature implements StreamFeature {
             return;
         }
         negotiation.resumptionStarted();
+        stream.leaseRequest(LeaseRequest.read(tag::attribute));
         stream.await(host.resume(stream, account, id, handled), (result, failure) -> resumeDone(tag, id, result));
     }
 

@@ -18,6 +18,9 @@ public sealed interface ComponentHandshakeResult {
         }
     }
 
+    /** The secret is right, but another instance is active. The stream stays open for another handshake. */
+    record Standby() implements ComponentHandshakeResult {}
+
     /** The stream is closed with this error, usually {@code not-authorized}. */
     record Refused(StreamError error) implements ComponentHandshakeResult {}
 }

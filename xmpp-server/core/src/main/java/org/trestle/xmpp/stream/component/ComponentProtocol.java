@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream.component;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaReader;
 import org.trestle.protocol.xml.Element;
@@ -87,6 +88,7 @@ final class ComponentProtocol implements StreamProtocolHandler {
             ConnectorHandshake connector = ConnectorHandshake.read(handshake);
             if ("1".equals(handshake.attribute(ConnectorProtocol.TRANSPARENT_ATTRIBUTE))) {
                 stream.markAsConnector();
+                stream.leaseRequest(LeaseRequest.read(handshake::attribute));
             }
             stream.await(
                     host.handshake(stream, domain(), stream.id(), digest, connector),
@@ -106,6 +108,8 @@ final class ComponentProtocol implements StreamProtocolHandler {
                     stream.startHeartbeats();
                 }
             }
+        } else if (verdict instanceof ComponentHandshakeResult.Standby) {
+            stream.sendXml(ConnectorProtocol.STANDBY.toString());
         } else {
             stream.count(Event.AUTHENTICATION_FAILED);
             stream.close(

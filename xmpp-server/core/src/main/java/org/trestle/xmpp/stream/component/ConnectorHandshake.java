@@ -1,8 +1,8 @@
 package org.trestle.xmpp.stream.component;
 
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.xml.Element;
 
@@ -13,8 +13,6 @@ import org.trestle.protocol.xml.Element;
  * @param position the last stanza from the log that the link has received
  */
 public record ConnectorHandshake(String link, StanzaPosition position) {
-    private static final Pattern LINK = Pattern.compile("[A-Za-z0-9_-]{1,64}");
-
     /** Returns null for the handshake of a plain component. */
     static @Nullable ConnectorHandshake read(Element handshake) {
         if (!"1".equals(handshake.attribute(ConnectorProtocol.HANDSHAKE_ATTRIBUTE))) {
@@ -22,7 +20,7 @@ public record ConnectorHandshake(String link, StanzaPosition position) {
         }
         String link = handshake.attribute(ConnectorProtocol.LINK_ATTRIBUTE);
         return new ConnectorHandshake(
-                link != null && LINK.matcher(link).matches() ? link : "",
+                link != null && LeaseRequest.isName(link) ? link : "",
                 StanzaPosition.parse(handshake.attribute(ConnectorProtocol.POSITION_ATTRIBUTE)));
     }
 }

@@ -1,0 +1,261 @@
+package org.trestle.xmpp.lease;
+
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.jid.Jid;
+
+/**
+ * The table of {@link Lease}s, by a component's domain or a service account's full JID. Every change is conditional on the row
+ * that it was derived from, so no timeout can give an address two holders. Thread-safe.
+ */
+public final class ConnectorLeases {
+    public static final String TABLE = "connector-leases";
+
+    /** The standby connections of one address. A component's instance has two. */
+    static final int MAX_STANDBYS = 32;
+
+    /** Beyond this number of rows, a service account's row is deleted with its session. The limits of sessions bound the rest. */
+    private static final int MAX_ROWS_WITH_HISTORY = 1000;
+
+    /** One request of a connector, for the session with this ID. */
+    public record Claim(String address, String session, LeaseRequest request, InetSocketAddress peer) {
+        private Lease.Instance instance() {
+            return new Lease.Instance(
+                    request.instance(),
+                    peer.getAddress() == null ? peer.getHostString() : NetUtil.toAddressString(peer.getAddress()));
+        }
+    }
+
+    public enum Verdict {
+        GRANTED,
+        /** Another instance is active, or has not been fenced yet. The connector should ask again. */
+        STANDBY,
+        /** The session has lost its lease, and can never get it back. */
+        ENDED,
+        TOO_MANY_STANDBYS
+    }
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final Map<String, Set<Lease.Standby>> recentStandbys = new ConcurrentHashMap<>();
+
+    public ConnectorLeases(Cluster cluster, Timers timers) {
+        this.cluster = cluster;
+        this.timers = timers;
+    }
+
+    /** Returns whether all members know leases. */
+    public boolean isEnabled() {
+        return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
+    }
+
+    public static String addressOf(Binding session) {
+        return session.account() + '/' + session.resource();
+    }
+
+    public static boolean isComponent(String address) {
+        return address.indexOf('/') < 0;
+    }
+
+    /** Returns the lease, which is vacant if no connector has asked for it. */
+    public Lease of(String address) {
+        return Lease.of(cluster.tables().get(TABLE, address));
+    }
+
+    /** Returns the leases in the order of their addresses. */
+    public Map<String, Lease> all() {
+        Map<String, Lease> all = new LinkedHashMap<>();
+        cluster.tables().rows(TABLE).forEach(row -> all.put(row.key(), Lease.of(row)));
+        return all;
+    }
+
+    /** Returns whether an instance other than this session waits for the address, or has taken it over. */
+    public boolean hasStandby(Jid address, String session) {
+        Lease lease = of(address.toString());
+        return !lease.standbys().isEmpty() || (lease.holder() != null && !lease.isHeldBy(session));
+    }
+
+    /** Reports each session that a service account binds with its lease, on the thread that applies the log. */
+    public ListenerRegistration onActivated(Consumer<Binding> listener) {
+        return cluster.directory().listen(new ClusterSessionDirectory.Listener() {
+            @Override
+            public void bound(Binding binding) {
+                if (of(addressOf(binding)).isHeldBy(binding.session())) {
+                    listener.accept(binding);
+                }
+            }
+        });
+    }
+
+    /** Reports the address and the ID of each session that loses its lease, on the thread that applies the log. */
+    public ListenerRegistration onEnded(BiConsumer<String, String> listener) {
+        return cluster.tables().watch(TABLE, (before, after) -> {
+            Lease.Holder former = Lease.of(before).holder();
+            if (before != null && former != null && !Lease.of(after).isHeldBy(former.session())) {
+                listener.accept(before.key(), former.session());
+            }
+        });
+    }
+
+    /**
+     * Acquires or renews a lease, or records a standby.
+     *
+     * @param isOccupied whether the session directory still lists another instance
+     */
+    public CompletionStage<Verdict> claim(Claim claim, BooleanSupplier isOccupied) {
+        // A node that lags behind the log must not tell a holder that its lease has ended.
+        CompletionStage<Void> current =
+                claim.request.isRenewal() && !of(claim.address).isHeldBy(claim.session)
+                        ? cluster.tables().barrier()
+                        : CompletableFuture.completedFuture(null);
+        Lease.Standby standby = new Lease.Standby(claim.instance(), cluster.self());
+        return current.thenCompose(applied -> update(claim.address, lease -> decide(lease, claim, standby, isOccupied)))
+                .thenApply(lease -> {
+                    if (lease.isHeldBy(claim.session)) {
+                        // The former holder may have connected just before the commit. Later connections see the new
+                        // row.
+                        return !claim.request.isRenewal() && isOccupied.getAsBoolean()
+                                ? Verdict.STANDBY
+                                : Verdict.GRANTED;
+                    }
+                    if (hasEnded(lease, claim)) {
+                        return Verdict.ENDED;
+                    }
+                    if (!lease.standbys().contains(standby)) {
+                        return Verdict.TOO_MANY_STANDBYS;
+                    }
+                    recentStandbys
+                            .computeIfAbsent(claim.address, first -> ConcurrentHashMap.newKeySet())
+                            .add(standby);
+                    return Verdict.STANDBY;
+                });
+    }
+
+    private static boolean hasEnded(Lease lease, Claim claim) {
+        return claim.request.isRenewal() || lease.wasHeldBy(claim.session);
+    }
+
+    private Lease decide(Lease lease, Claim claim, Lease.Standby standby, BooleanSupplier isOccupied) {
+        Lease.Holder holder = lease.holder();
+        String name = claim.request.instance();
+        if (holder != null && lease.isHeldBy(claim.session)) {
+            return lease.withHolder(holder.renewedBy(claim.instance()));
+        }
+        if (hasEnded(lease, claim)) {
+            return lease;
+        }
+        // A link binds again if its first connection breaks before the session is resumable.
+        boolean mayAcquire = holder == null
+                ? (lease.successor().isEmpty() || lease.successor().equals(name)) && !isOccupied.getAsBoolean()
+                : holder.link().equals(claim.request.link());
+        if (mayAcquire) {
+            return acquired(lease, claim);
+        }
+        Lease waiting = lease.withStandby(standby);
+        if (waiting.standbys().size() > MAX_STANDBYS) {
+            return lease;
+        }
+        return holder != null && holder.isOverdue()
+                ? waiting.vacated(Lease.Cause.UNREACHABLE, timers.now(), name)
+                : waiting;
+    }
+
+    private Lease acquired(Lease lease, Claim claim) {
+        return lease.withHolder(
+                        new Lease.Holder(claim.instance(), claim.request.link(), claim.session, timers.now(), 0, false))
+                .withoutStandbys(each -> each.instance().name().equals(claim.request.instance()));
+    }
+
+    /** Renews the lease of a session that is being resumed. A session from before the cluster's upgrade acquires it. */
+    public CompletionStage<Lease> renew(Claim claim) {
+        return update(claim.address, lease -> {
+            Lease.Holder holder = lease.holder();
+            if (holder == null) {
+                return lease.wasHeldBy(claim.session) ? lease : acquired(lease, claim);
+            }
+            return lease.isHeldBy(claim.session) ? lease.withHolder(holder.renewedBy(claim.instance())) : lease;
+        });
+    }
+
+    /** Ends a lease if this session holds it. If the commit fails, the lease expires instead. */
+    public CompletionStage<Lease> release(String address, String session) {
+        return update(address, lease -> {
+            if (!lease.isHeldBy(session)) {
+                return lease;
+            }
+            // Some programs bind a new resource for every call.
+            boolean isSingleUse = !isComponent(address)
+                    && lease.standbys().isEmpty()
+                    && lease.history().isEmpty();
+            return isSingleUse ? Lease.UNUSED : lease.vacated(Lease.Cause.CLOSED, timers.now(), "");
+        });
+    }
+
+    /** Ends the holder's lease in favor of a standby. It changes nothing if that instance is not waiting. */
+    public CompletionStage<Lease> switchTo(String address, String instance) {
+        return update(
+                address,
+                lease -> lease.standbyInstances().stream()
+                                .anyMatch(each -> each.name().equals(instance))
+                        ? lease.vacated(Lease.Cause.SWITCHED, timers.now(), instance)
+                        : lease);
+    }
+
+    /** Deletes the history of an address that no instance uses. */
+    public CompletionStage<Lease> forget(String address) {
+        return update(address, lease -> lease.isInUse() ? lease : Lease.UNUSED);
+    }
+
+    /** Returns the standbys that have asked this node since the previous call. */
+    public Set<Lease.Standby> takeRecentStandbys(String address) {
+        return Objects.requireNonNullElse(recentStandbys.remove(address), Set.of());
+    }
+
+    /** Changes a lease, and returns its new state. The function is called again after each conflict. */
+    public CompletionStage<Lease> update(String address, UnaryOperator<Lease> transition) {
+        return OptimisticUpdate.commit(
+                change -> cluster.tables().commitInEpoch(cluster.self(), change),
+                () -> {
+                    Row row = cluster.tables().get(TABLE, address);
+                    Lease before = Lease.of(row);
+                    Lease after = transition.apply(before);
+                    return new OptimisticUpdate.Plan<>(
+                            after.equals(before)
+                                    ? null
+                                    : write(address, after, row == null ? Change.ABSENT : row.version()),
+                            after);
+                },
+                () -> new ClusterUnavailableException("the lease of " + address + " keeps changing; try again"));
+    }
+
+    private Change write(String address, Lease lease, long version) {
+        boolean isKept = lease.isInUse()
+                || (!lease.history().isEmpty()
+                        && (isComponent(address) || cluster.tables().hasFewerRows(TABLE, MAX_ROWS_WITH_HISTORY)));
+        return (isKept
+                        ? Change.of().put(TABLE, address, lease.encode(), version)
+                        : Change.of().delete(TABLE, address, version))
+                .build();
+    }
+}

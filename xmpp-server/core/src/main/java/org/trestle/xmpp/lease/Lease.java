@@ -1,0 +1,180 @@
+package org.trestle.xmpp.lease;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+
+/**
+ * The replicated state of one address behind connectors. A lease never passes directly from one instance to another: it is
+ * vacant in between, until the connections of the former holder have left the session directory.
+ *
+ * @param holder null while the lease is vacant
+ * @param successor the only instance that may acquire the vacant lease, or an empty string if any may
+ * @param history the latest holders that have lost the lease, newest first
+ */
+public record Lease(@Nullable Holder holder, String successor, List<Standby> standbys, List<Ending> history) {
+    static final Lease UNUSED = new Lease(null, "", List.of(), List.of());
+
+    private static final int MAX_HISTORY = 5;
+    private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
+
+    /** A connector, and the IP address from which it has connected. */
+    public record Instance(String name, String host) {}
+
+    /**
+     * @param session the ID of the client's or component's session
+     * @param renewals how often the holder has come back over a new connection
+     * @param isOverdue whether it has had no connection for so long that a standby may take over
+     */
+    public record Holder(
+            Instance instance, String link, String session, Instant since, int renewals, boolean isOverdue) {
+        Holder renewedBy(Instance from) {
+            return new Holder(from, link, session, since, renewals + 1, false);
+        }
+
+        public Holder withOverdue(boolean overdue) {
+            return new Holder(instance, link, session, since, renewals, overdue);
+        }
+    }
+
+    /** An instance that keeps asking a node for the lease. */
+    public record Standby(Instance instance, NodeId node) {}
+
+    public record Ending(Instance instance, String session, Instant time, Cause cause) {}
+
+    /** Why a holder has lost the lease. Rows store these names. */
+    public enum Cause {
+        CLOSED,
+        UNREACHABLE,
+        SWITCHED
+    }
+
+    public Lease {
+        standbys = List.copyOf(standbys);
+        history = List.copyOf(history);
+    }
+
+    public boolean isHeldBy(String session) {
+        return holder != null && holder.session.equals(session);
+    }
+
+    public boolean wasHeldBy(String session) {
+        return history.stream().anyMatch(each -> each.session.equals(session));
+    }
+
+    /** Returns whether an instance is active, or about to be. */
+    public boolean isInUse() {
+        return holder != null || !standbys.isEmpty();
+    }
+
+    /** Returns each waiting instance once, although it may ask several nodes. */
+    public List<Instance> standbyInstances() {
+        return standbys.stream().map(Standby::instance).distinct().toList();
+    }
+
+    public Lease withHolder(Holder next) {
+        return new Lease(next, "", standbys, history);
+    }
+
+    Lease withStandby(Standby added) {
+        return new Lease(
+                holder,
+                successor,
+                Stream.concat(standbys.stream(), Stream.of(added)).distinct().toList(),
+                history);
+    }
+
+    /** Removes standbys. A successor that no longer waits loses its reservation. */
+    public Lease withoutStandbys(Predicate<Standby> isGone) {
+        List<Standby> rest = standbys.stream().filter(isGone.negate()).toList();
+        boolean isReserved = rest.stream().anyMatch(each -> each.instance.name.equals(successor));
+        return new Lease(holder, isReserved ? successor : "", rest, history);
+    }
+
+    /** @param next the name of a standby, or an empty string */
+    public Lease vacated(Cause cause, Instant time, String next) {
+        if (holder == null) {
+            return this;
+        }
+        Ending ending = new Ending(holder.instance, holder.session, time, cause);
+        return new Lease(
+                null,
+                next,
+                standbys,
+                Stream.concat(Stream.of(ending), history.stream())
+                        .limit(MAX_HISTORY)
+                        .toList());
+    }
+
+    byte[] encode() {
+        return ENCODING.write(out -> {
+            out.writeBoolean(holder != null);
+            if (holder != null) {
+                write(out, holder.instance);
+                out.writeUTF(holder.link);
+                out.writeUTF(holder.session);
+                out.writeLong(holder.since.toEpochMilli());
+                out.writeInt(holder.renewals);
+                out.writeBoolean(holder.isOverdue);
+            }
+            out.writeUTF(successor);
+            out.writeByte(standbys.size());
+            for (Standby standby : standbys) {
+                write(out, standby.instance);
+                out.writeUTF(standby.node.value());
+            }
+            out.writeByte(history.size());
+            for (Ending ending : history) {
+                write(out, ending.instance);
+                out.writeUTF(ending.session);
+                out.writeLong(ending.time.toEpochMilli());
+                out.writeUTF(ending.cause.name());
+            }
+        });
+    }
+
+    static Lease of(@Nullable Row row) {
+        return row == null ? UNUSED : ENCODING.read(row.value(), Lease::read);
+    }
+
+    private static Lease read(DataInputStream in) throws IOException {
+        Holder holder = in.readBoolean()
+                ? new Holder(
+                        readInstance(in),
+                        in.readUTF(),
+                        in.readUTF(),
+                        Instant.ofEpochMilli(in.readLong()),
+                        in.readInt(),
+                        in.readBoolean())
+                : null;
+        String successor = in.readUTF();
+        List<Standby> standbys = new ArrayList<>();
+        for (int left = in.readUnsignedByte(); left > 0; left--) {
+            standbys.add(new Standby(readInstance(in), new NodeId(in.readUTF())));
+        }
+        List<Ending> history = new ArrayList<>();
+        for (int left = in.readUnsignedByte(); left > 0; left--) {
+            history.add(new Ending(
+                    readInstance(in), in.readUTF(), Instant.ofEpochMilli(in.readLong()), Cause.valueOf(in.readUTF())));
+        }
+        return new Lease(holder, successor, standbys, history);
+    }
+
+    private static void write(DataOutputStream out, Instance instance) throws IOException {
+        out.writeUTF(instance.name);
+        out.writeUTF(instance.host);
+    }
+
+    private static Instance readInstance(DataInputStream in) throws IOException {
+        return new Instance(in.readUTF(), in.readUTF());
+    }
+}
