@@ -52,7 +52,7 @@ public final class ComponentLink extends FailoverLink {
     private final DomainJid domain;
     private final String secret;
     private final boolean prefersFirstNodes;
-    private final ReceivedOriginSet origins = new ReceivedOriginSet();
+    private final ReceivedOriginSet origins = new ReceivedOriginSet(this::now);
 
     /** The connections over which the unanswered requests of the nodes themselves have arrived, by ID. */
     private final Map<String, Connection> nodeRequests = BoundedMap.lru(MAX_NODE_REQUESTS);
