@@ -40,7 +40,8 @@ public final class Campaign {
                 ? List.of()
                 : Arrays.stream(defect.split(",", -1)).map(Defect::valueOf).toList();
         ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
-        Simulator simulator = Simulator.load();
+        Simulator simulator = Simulator.load(
+                Boolean.getBoolean("trestle.instances") ? InstanceScenario.Runner.class : Scenario.Runner.class);
         if (isTrace) {
             for (String seed : arguments[1].split(",", -1)) {
                 System.out.println(simulator.run(Long.parseLong(seed), defect, System.out::println));

@@ -168,6 +168,13 @@ final class Faults {
         return pending == 0;
     }
 
+    /** Begins an episode with one fault of any node, and no broken connection. */
+    void beginSingleFault() {
+        lost.clear();
+        faultsInEpisode = 0;
+        scheduleAny(world.any(cluster.nodes()), 0);
+    }
+
     void beginEpisode(Theme theme) {
         lost.clear();
         faultsInEpisode = 0;

@@ -34,8 +34,12 @@ public interface Simulator {
 
     /** Loads the server's classes with simulated clocks, threads and random sources. */
     static Simulator load() throws ReflectiveOperationException {
+        return load(Scenario.Runner.class);
+    }
+
+    static Simulator load(Class<? extends Simulator> runner) throws ReflectiveOperationException {
         return (Simulator) new SimulationClassLoader(Simulator.class, Outcome.class)
-                .loadClass(Scenario.Runner.class.getName())
+                .loadClass(runner.getName())
                 .getConstructor()
                 .newInstance();
     }
