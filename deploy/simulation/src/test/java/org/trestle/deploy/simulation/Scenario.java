@@ -130,6 +130,8 @@ final class Scenario {
                     "all nodes have a standby",
                     () -> isServing() && withoutStandby().isEmpty(),
                     this::withoutStandby);
+            await("the bridge's backlog is handled", () -> !workload.hasBridgeBacklog(), workload::unsettled);
+            workload.endEpisode();
             history.record("operator", HistoryEvent.NO_NODE, EventType.WHOLE);
         }
         workload.stopSending();

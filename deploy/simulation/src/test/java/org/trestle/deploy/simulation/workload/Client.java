@@ -261,7 +261,7 @@ final class Client extends StreamPeer {
         }
     }
 
-    private void confirm() {
+    void confirm() {
         if (!isStopped()) {
             history.record(name, node(), EventType.CONFIRMS);
             write("<a" + SM + " h='" + received + "'/>");

@@ -25,6 +25,7 @@ final class Component extends StreamPeer {
     private final Inbox inbox;
     private long lastReadMillis;
     private int connections;
+    private int unansweredPings;
 
     /** Whether the server may be writing stanzas to this connection. */
     private boolean hasSentHandshake;
@@ -70,13 +71,23 @@ final class Component extends StreamPeer {
         lastReadMillis = world.millis();
         if (element.name().equals("handshake")) {
             online = true;
+            unansweredPings = 0;
             probe();
             if (++connections > 1) {
                 probeContacts();
             }
             return;
         }
+        if ("ping".equals(element.attribute("id"))) {
+            unansweredPings--;
+        }
         inbox.receive(this, element);
+    }
+
+    /** The server answers a ping when it has handled the earlier stanzas. */
+    @Override
+    boolean isSettled() {
+        return online && unansweredPings <= 0;
     }
 
     /** Asks for the presence that may have been in the broken socket. The answers do not say which sessions have ended. */
@@ -97,6 +108,7 @@ final class Component extends StreamPeer {
 
     @Override
     void probe() {
+        unansweredPings++;
         write("<iq type='get' id='ping' from='" + address() + "' to='" + cluster.domain()
                 + "'><ping xmlns='urn:xmpp:ping'/></iq>");
         expectInput();
