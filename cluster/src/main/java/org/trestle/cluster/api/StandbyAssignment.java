@@ -45,7 +45,8 @@ public interface StandbyAssignment {
 
     /**
      * Passes the designated standby to {@code listener}, or null if there is no candidate: immediately, and then for
-     * every change, in order, on the apply thread. The listener must not block.
+     * every change, in order, on the apply thread. The listener must not block. A previous standby that still accepts
+     * replicas stays on record until the next one is confirmed, so its replicas must be kept current until then.
      */
     ListenerRegistration onStandbyChange(Consumer<@Nullable Standby> listener);
 

@@ -41,11 +41,8 @@ public final class StandbySelector implements StandbyAssignment {
     private final Object choosing = new Object();
     private @Nullable Standby standby;
 
-    /** Completes when the commits that record {@link #standby} have ended. It is null if there was none. */
-    private @Nullable CompletableFuture<Void> recorded;
-
-    /** The standby whose record is being deleted. */
-    private @Nullable Standby leaving;
+    /** Completes when the commits that record a standby have ended, so that none overtakes an earlier one. */
+    private CompletableFuture<Void> recorded = CompletableFuture.completedFuture(null);
 
     public StandbySelector(ClusterState state, Tables tables, Supplier<NodeId> self) {
         this.state = state;
@@ -94,38 +91,9 @@ public final class StandbySelector implements StandbyAssignment {
             Standby next = next();
             if (!Objects.equals(next, standby)) {
                 standby = next;
-                recorded = null;
-                leaving = null;
                 listeners.notifyEach(listener -> listener.accept(next));
-            } else if (next != null && recorded != null && leaving == null && isInWrongSite(next)) {
-                leave(next, recorded);
             }
         }
-    }
-
-    /**
-     * Deletes the record of a healthy standby before this node stops replicating to it. If this node failed while the
-     * record still named that standby, its sessions would continue from outdated replicas.
-     */
-    private void leave(Standby current, CompletionStage<Void> after) {
-        leaving = current;
-        after.thenCompose(ended -> commit(Change.of().delete(ReplicatedStateMemoryBudget.TABLE, key(self.get()))))
-                .whenComplete((done, failure) -> {
-                    synchronized (choosing) {
-                        if (!current.equals(leaving)) {
-                            return;
-                        }
-                        leaving = null;
-                        if (failure == null) {
-                            recorded = null;
-                            choose();
-                        }
-                        if (current.equals(standby)) {
-                            // The standby stays for now, so the listener must confirm it again.
-                            listeners.notifyEach(listener -> listener.accept(current));
-                        }
-                    }
-                });
     }
 
     /** Returns whether the standby is in this node's site, although a member of another site accepts replicas. */
@@ -143,7 +111,7 @@ public final class StandbySelector implements StandbyAssignment {
         boolean qualifies = current != null
                 && acceptsReplicas(current.node())
                 && epochs.epoch(current.node()) == current.epoch()
-                && (recorded != null || !isInWrongSite(current));
+                && !isInWrongSite(current);
         return qualifies ? current : candidates().findFirst().orElse(null);
     }
 
@@ -230,14 +198,21 @@ public final class StandbySelector implements StandbyAssignment {
     @Override
     public CompletionStage<Void> confirmStandby(Standby known) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Void> earlier;
         synchronized (choosing) {
-            if (!known.equals(standby) || leaving != null) {
-                return CompletableFuture.completedFuture(null); // The listener is or will be told of another choice.
-            }
-            recorded = recorded == null ? ended : CompletableFuture.allOf(recorded, ended);
+            earlier = recorded;
+            recorded = ended;
         }
-        return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, key(self.get()), row(known)))
-                .whenComplete((done, failure) -> ended.complete(null));
+        return earlier.thenCompose(now -> recordIfChosen(known)).whenComplete((done, failure) -> ended.complete(null));
+    }
+
+    private CompletionStage<Void> recordIfChosen(Standby known) {
+        synchronized (choosing) {
+            if (!known.equals(standby)) {
+                return CompletableFuture.completedFuture(null); // The listener has been told of another choice.
+            }
+        }
+        return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, key(self.get()), row(known)));
     }
 
     @Override

@@ -187,7 +187,7 @@ final class StandbyTakeoverTest {
     }
 
     @Test
-    void aStandbyInTheSameSiteIsLeftOnlyAfterItsRecordIsDeleted() {
+    void aStandbyInTheSameSiteStaysOnRecordUntilOneInAnotherSiteIsConfirmed() {
         ClusterState state = new ClusterState();
         LocalLog log = new LocalLog(A, state);
         StateMachineTables tables = new StateMachineTables(state, () -> log, index -> null);
@@ -209,7 +209,7 @@ final class StandbyTakeoverTest {
             log.submit(CommandCodec.encode(new Command.NodeUp(TestMachine.member(node, ++host))));
         }
 
-        assertEquals(List.of(B + " while the record names null", C + " while the record names null"), choices);
+        assertEquals(List.of(B + " while the record names null", C + " while the record names " + B), choices);
         assertEquals(C, standbys.standbyOf(A));
     }
 

@@ -119,9 +119,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         next.expectMessage("third");
         loseNode(1);
 
-        continueAfter(bridge, 0)
-                .send(iq(Iq.Type.SET, "first"))
-                .send(Presence.of(Presence.Type.AVAILABLE, null, next.jid));
+        sendOvertakenStanzas(bridge);
         send(bridge, RESOURCE, "third");
         send(bridge, RESOURCE, "fourth");
         cluster.settle();
@@ -261,5 +259,29 @@ final class ResentStanzaTest extends ArchiveFixture {
         cluster.settle();
         send(carol, "cb1.trestle.test", "later");
         bridge.expectMessage("later");
+    }
+
+    private void sendOvertakenStanzas(Peer bridge) {
+        continueAfter(bridge, 0)
+                .send(iq(Iq.Type.SET, "first"))
+                .send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
+    }
+
+    @Test
+    void aSessionGetsNoRequestOrPresenceThatWasOvertakenTwoLoginsAgo() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        send(continueAfter(bridge, 2), RESOURCE, "third");
+        bob.expectMessage("third");
+        enabled(cluster.node(1).client("bob", "b"));
+        cluster.settleAll();
+        loseNode(1);
+        Peer last = cluster.node(0).client("bob", "b");
+        cluster.settleAll();
+
+        sendOvertakenStanzas(bridge);
+        send(continueAfter(bridge, 3), RESOURCE, "fourth");
+
+        last.expectMessage("fourth");
+        expectUnknownOutcome(bridge);
     }
 }

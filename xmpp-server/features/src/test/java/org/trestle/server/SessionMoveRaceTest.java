@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.trestle.server.TestCluster.await;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -13,10 +15,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.Sites;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Reproduces what the delivery simulation has found in the move of a session to another node. */
@@ -290,5 +296,84 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.timers.advance(Duration.ofSeconds(2));
         cluster.settleAll();
         assertEquals(0, cluster.node(0).tables.rows(OFFLINE, "").size());
+    }
+
+    private void sendDirectly(Peer from, String body) {
+        chat(from, bob.jid.toString(), "<body>" + body + "</body><no-store xmlns='urn:xmpp:hints'/>");
+    }
+
+    @Test
+    void aStanzaThatFollowsItsRecipientThroughTwoMovesIsNotOvertaken() throws Exception {
+        String id = enabled(bob);
+        cluster.settleAll();
+        TestCluster.Node sender = cluster.node(0);
+        CompletableFuture<ByteBuf> delayed = new CompletableFuture<>();
+        sender.dropsFrames = frame -> FrameCodec.isStanza(frame) && delayed.complete(Unpooled.copiedBuffer(frame));
+        sendDirectly(alice, "first");
+        await(delayed);
+        CompletableFuture<Void> forwarded = new CompletableFuture<>();
+        sender.secondAcks = forwarded;
+        resumed(bob, 2, id, 0, 0);
+        cluster.settleAll();
+        sender.secondAcks = CompletableFuture.completedFuture(null);
+        Peer moved = resumed(bob, 0, id, 0, 0);
+
+        sendDirectly(alice, "second");
+        cluster.settleAll();
+        cluster.node(1).receiveDelayed(sender.id, await(delayed));
+
+        moved.expectMessage("first");
+        forwarded.complete(null);
+        moved.expectMessage("second");
+    }
+
+    @Test
+    void aStandbyThatIsChosenDuringAMoveGetsTheStanzasSinceThatMove() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(2);
+        cluster.settleAll();
+        Function<byte[], CompletionStage<byte[]>> handover =
+                cluster.node(1).answers.get("session-copy");
+        CompletableFuture<byte[]> asked = new CompletableFuture<>();
+        cluster.node(1)
+                .answers
+                .put(
+                        "session-copy",
+                        request -> asked.complete(request) ? new CompletableFuture<>() : handover.apply(request));
+        bob.resuming(next, newConnection(), id, 0);
+        await(asked);
+        sendDirectly(alice, "before");
+        cluster.settleAll();
+
+        await(cluster.node(0).standbys.setAcceptsReplicas(false));
+        TestCluster.awaitCondition(
+                "the next standby is on record", () -> cluster.node(1).id.equals(next.standbys.standbyOf(next.id)));
+        sendDirectly(alice, "after");
+        cluster.settleAll();
+        loseNode(2);
+
+        Peer moved = resumed(bob, 1, id, 0, 0);
+        moved.expectMessage("before");
+        moved.expectMessage("after");
+    }
+
+    @Test
+    void aSessionSurvivesANodeThatFailsWhileItChangesToAStandbyInAnotherSite() throws Exception {
+        String id = enabled(bob);
+        cluster.settleAll();
+        cluster.node(0).jammed(true); // The next standby gets no replica.
+        Change.Builder sites = Change.of();
+        for (int node = 0; node < 3; node++) {
+            Sites.record(sites, cluster.node(node).id, new Placement(node == 0 ? "west" : "east", false));
+        }
+        await(cluster.node(2).tables.commit(sites.build()));
+        cluster.settleAll();
+        sendDirectly(cluster.node(2).client("carol", "c"), "during the change");
+        cluster.settleAll();
+
+        loseNode(1);
+        cluster.node(0).jammed(false);
+
+        resumed(bob, 2, id, 0, 0).expectMessage("during the change");
     }
 }

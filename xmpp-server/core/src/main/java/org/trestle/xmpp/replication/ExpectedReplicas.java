@@ -17,7 +17,8 @@ import org.trestle.xmpp.policy.StreamManagementLimits;
  * Collects the stanzas from the log for sessions whose first snapshot is about to arrive, because they were just bound to or moved
  * to a node whose standby this node is. That node may apply the log later than this one, so its snapshot may lack stanzas that
  * this node has already derived. Without these, the session would miss them if its node failed. The stanzas that a moving session's
- * new node has buffered are collected too. Thread-safe.
+ * new node has buffered are collected too. The standby may change during a move, so every node that could become it collects.
+ * Thread-safe.
  */
 final class ExpectedReplicas {
 
@@ -26,8 +27,9 @@ final class ExpectedReplicas {
 
     /**
      * @param move the move that has brought the session to the node, or null if it was bound there
+     * @param isSpare whether the node had another standby at that time
      */
-    private record Expectation(NodeId node, @Nullable SessionMove move) {}
+    private record Expectation(NodeId node, @Nullable SessionMove move, boolean isSpare) {}
 
     private final Map<String, Expectation> expectations = new ConcurrentHashMap<>();
     private final BoundedSessionReplicaMap collected;
@@ -42,12 +44,12 @@ final class ExpectedReplicas {
     }
 
     /** Starts to collect stanzas for a session, unless memory is short. */
-    void add(Binding binding, @Nullable SessionMove move) {
+    void add(Binding binding, @Nullable SessionMove move, boolean isSpare) {
         if (!budget.admits(0, Priority.ANONYMOUS)) {
             return;
         }
         String session = binding.session();
-        Expectation expectation = new Expectation(binding.node(), move);
+        Expectation expectation = new Expectation(binding.node(), move, isSpare);
         synchronized (adding) {
             SessionReplica early = move == null ? null : collected.remove(move.id());
             expectations.put(session, expectation);
@@ -84,6 +86,12 @@ final class ExpectedReplicas {
         return expectation != null && expectation.node.equals(node) ? expectation.move : null;
     }
 
+    /** Returns whether this node collects only in case it becomes the standby, and otherwise gets no snapshot. */
+    boolean isSpare(String session) {
+        Expectation expectation = expectations.get(session);
+        return expectation != null && expectation.isSpare;
+    }
+
     boolean contains(String session) {
         return collected.containsKey(session);
     }
@@ -104,7 +112,7 @@ final class ExpectedReplicas {
         synchronized (replica) {
             fits = append.test(replica);
         }
-        if (fits) {
+        if (fits && (budget.admits(0, Priority.ANONYMOUS) || !isSpare(session))) {
             collected.changed(session);
         } else {
             remove(session);

@@ -207,6 +207,9 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
 
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        if (cause == ClusterSessionDirectory.Cause.REPLACED) {
+            replicator.predecessors().send(SessionMigration.jid(binding), store.highestNumbersOf(binding.session()));
+        }
         store.unbound(binding, cause);
     }
 

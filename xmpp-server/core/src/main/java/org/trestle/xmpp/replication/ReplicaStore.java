@@ -24,6 +24,7 @@ import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.SessionReplicas;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
@@ -136,6 +137,17 @@ final class ReplicaStore implements SessionReplicas {
         return replicas.containsKey(session) && !outdated.contains(session);
     }
 
+    /** Returns {@link DuplicateFilter#highestNumbers} of a session's replica. */
+    Map<String, Integer> highestNumbersOf(String session) {
+        SessionReplica replica = replicas.get(session);
+        if (replica == null) {
+            return Map.of();
+        }
+        synchronized (replica) {
+            return replica.duplicateFilter().highestNumbers();
+        }
+    }
+
     /** Removes a session's replica, and returns it unless it is outdated. */
     private @Nullable SessionReplica removeReplica(String session) {
         SessionReplica replica = replicas.remove(session);
@@ -234,13 +246,23 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     /**
-     * Prepares for the first snapshot of a session, if this node may be the standby of its node.
+     * Prepares for the first snapshot of a session, if this node may be the standby of its node, or become it during a move.
      *
      * @param move the move that has brought the session there, or null if it was just bound
      */
     void expect(Binding binding, @Nullable SessionMove move) {
-        if (mayBeStandbyOf(binding.node()) && (move == null || !hasSnapshotAfter(binding.session(), move))) {
-            expected.add(binding, move);
+        if (expected.isSpare(binding.session())) {
+            expected.remove(binding.session());
+        }
+        boolean isSpare = !mayBeStandbyOf(binding.node());
+        if (isSpare
+                && (move == null
+                        || binding.node().equals(cluster.self())
+                        || !cluster.standbys().acceptsReplicas(cluster.self()))) {
+            return;
+        }
+        if (move == null || !hasSnapshotAfter(binding.session(), move)) {
+            expected.add(binding, move, isSpare);
             if (move != null) {
                 endpoints.invalidateLookups();
             }
@@ -489,7 +511,8 @@ final class ReplicaStore implements SessionReplicas {
         // A node without a standby was lost while the session moved to it, so the replica from before is the last copy.
         boolean isLostInMove = departures.remove(binding.session()) != null
                 && cause == ClusterSessionDirectory.Cause.NODE_LOST
-                && expected.isMoving(binding.session());
+                && expected.isMoving(binding.session())
+                && !expected.isSpare(binding.session());
         if (awaitingFrames.containsKey(binding.session())) {
             return; // The session's new node still gets the replica, and reroutes its stanzas.
         }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
@@ -58,7 +59,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     private final Deque<SoleCopy> soleCopies = new ArrayDeque<>(0);
     private Mode mode;
     private @Nullable DuplicateFilter duplicateFilter;
-    private @Nullable List<StanzaAwaitingReplica> buffered;
+    private @Nullable List<BufferedStanzaRecord> buffered;
 
     /**
      * The outbound stanzas of the current stream that the standby has not acknowledged. A resuming client reports only how many
@@ -194,10 +195,26 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (mode == Mode.AWAITING_REPLICA) {
             return Arrival.IN_ORDER;
         }
+        return filter().record(sequenceId, sequenceNumber);
+    }
+
+    private DuplicateFilter filter() {
         if (duplicateFilter == null) {
             duplicateFilter = new DuplicateFilter();
         }
-        return duplicateFilter.record(sequenceId, sequenceNumber);
+        return duplicateFilter;
+    }
+
+    @Override
+    public void passNumbersToSuccessor() {
+        replicator.predecessors().send(session.address(), filter().highestNumbers());
+    }
+
+    /** See {@link DuplicateFilter#inherit}. */
+    void inherit(Map<String, Integer> numbers) {
+        if (filter().inherit(numbers) && isWriting() && !session.isClosed()) {
+            replicator.replicateSnapshot(session);
+        }
     }
 
     @Override
@@ -369,12 +386,19 @@ final class ReplicaWriter implements StreamManagementReplication {
             buffered = new ArrayList<>();
         }
         StanzaAwaitingReplica stanza = new StanzaAwaitingReplica(sent, origin.sequenceId(), origin.sequenceNumber());
-        buffered.add(stanza);
+        BufferedStanzaRecord record =
+                new BufferedStanzaRecord(session.address().toString(), moveIndex, origin.logPosition(), stanza);
+        buffered.add(record);
         // Its sender forgets the stanza once the standby has acknowledged this node's frames.
-        replicator.replicateBuffered(
-                session,
-                new BufferedStanzaRecord(session.address().toString(), moveIndex, origin.logPosition(), stanza));
+        replicator.replicateBuffered(session, record);
         session.memory().retain(sent.stanza());
+    }
+
+    /** Sends a new standby the stanzas that the session has accepted while it waits for its state. */
+    void replicateBuffered() {
+        if (buffered != null) {
+            buffered.forEach(record -> replicator.replicateBuffered(session, record));
+        }
     }
 
     @Override
@@ -383,7 +407,9 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     private List<StanzaAwaitingReplica> removeBuffered() {
-        List<StanzaAwaitingReplica> all = buffered == null ? List.of() : buffered;
+        List<StanzaAwaitingReplica> all = buffered == null
+                ? List.of()
+                : buffered.stream().map(BufferedStanzaRecord::stanza).toList();
         buffered = null;
         all.forEach(each -> session.memory().release(each.sent().stanza()));
         return all;

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ final class ReplicationBatcher {
     private final EventLoop loop;
     private final NodeBus bus;
     private final Supplier<@Nullable Standby> standby;
+    private final Supplier<@Nullable NodeId> retiring;
     private final Runnable onSendFailed;
     private final TasksAwaitingStandbyAck unconfirmed;
     private final ReplicationBarrier barrier;
@@ -43,17 +45,22 @@ final class ReplicationBatcher {
      */
     private int expectedBytes = MIN_BUFFER_BYTES;
 
-    /** @param onSendFailed called when a frame could not be sent, which leaves the standby's replicas incomplete */
+    /**
+     * @param retiring the previous standby, for as long as it would still take the sessions over
+     * @param onSendFailed called when a frame could not be sent, which leaves the standby's replicas incomplete
+     */
     ReplicationBatcher(
             EventLoop loop,
             NodeBus bus,
             TasksAwaitingStandbyAck unconfirmed,
             Supplier<@Nullable Standby> standby,
+            Supplier<@Nullable NodeId> retiring,
             Runnable onSendFailed) {
         this.loop = loop;
         this.bus = bus;
         this.unconfirmed = unconfirmed;
         this.standby = standby;
+        this.retiring = retiring;
         this.onSendFailed = onSendFailed;
         // A round starts behind the loop's queued tasks, so that it covers their records and does not split the frame.
         this.barrier = new ReplicationBarrier(onComplete -> loop.execute(() -> whenAllPeersAcknowledge(onComplete)));
@@ -177,9 +184,23 @@ final class ReplicationBatcher {
         long count = unconfirmed.count();
         boolean urgent = ackAwaited;
         ackAwaited = false;
-        NodeBus.SendResult result = urgent
-                ? bus.sendUrgently(to.node(), out, () -> unconfirmed.confirm(count))
-                : bus.sendOrQueue(to.node(), out);
+        NodeId previous = retiring.get();
+        if (previous == null) {
+            send(to.node(), out, urgent, () -> unconfirmed.confirm(count));
+            return;
+        }
+        AtomicInteger missingAcks = new AtomicInteger(2);
+        Runnable onAck = () -> {
+            if (missingAcks.decrementAndGet() == 0) {
+                unconfirmed.confirm(count);
+            }
+        };
+        send(previous, out.copy(), urgent, onAck);
+        send(to.node(), out, urgent, onAck);
+    }
+
+    private void send(NodeId to, ByteBuf frame, boolean urgent, Runnable onAck) {
+        NodeBus.SendResult result = urgent ? bus.sendUrgently(to, frame, onAck) : bus.sendOrQueue(to, frame);
         if (result == NodeBus.SendResult.UNREACHABLE) {
             onSendFailed.run();
         }
@@ -190,6 +211,10 @@ final class ReplicationBatcher {
      * gone or is about to receive full snapshots.
      */
     void reset() {
+        if (retiring.get() != null) {
+            whenReplicated(() -> {}); // The replicas are still in use, so the tasks wait for the next frame instead.
+            return;
+        }
         ByteBuf old = batch;
         batch = null;
         if (old != null) {

@@ -100,7 +100,7 @@ final class SessionReplica {
     private int committed;
 
     /** The stanzas that the session's node has accepted before it had the session's state. */
-    private List<StanzaAwaitingReplica> buffered = List.of();
+    private Set<StanzaAwaitingReplica> buffered = Set.of();
 
     /** The state before an interrupted move. While it is set, this replica has only the stanzas since that move. */
     private volatile @Nullable EarlierState earlier;
@@ -352,9 +352,12 @@ final class SessionReplica {
 
     /** Adds a stanza that the session's node has buffered. Returns false if the queued stanzas exceed the limits. */
     boolean addBuffered(BufferedStanzaRecord record, StreamManagementLimits limits) {
-        buffered = buffered.isEmpty() ? new ArrayList<>() : buffered;
+        buffered = buffered.isEmpty() ? new LinkedHashSet<>() : buffered;
+        // The node sends all its records again, in their order, whenever it replicates its sessions in full.
+        if (!buffered.remove(record.stanza())) {
+            bytes += record.stanza().sent().stanza().footprint();
+        }
         buffered.add(record.stanza());
-        bytes += record.stanza().sent().stanza().footprint();
         advanceLogPosition(record.position().index(), record.position().indexInEntry());
         return fits(limits);
     }
@@ -392,7 +395,7 @@ final class SessionReplica {
                                 ? new UnacknowledgedQueue.SentStanza(each.stanza(), each.copy(), now, 0)
                                 : each);
             }
-            for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(buffered)) {
+            for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(List.copyOf(buffered))) {
                 if (each.sequenceNumber() == 0 || base.duplicateFilter.isNew(each.sender(), each.sequenceNumber())) {
                     base.add(each.sent());
                 }

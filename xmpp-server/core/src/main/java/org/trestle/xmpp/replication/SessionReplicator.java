@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
@@ -68,10 +69,16 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final ReplicaStore store;
     private final ReplicaFetchBatcher batches;
     private final ReplicationBarrier barrier;
+    private final PredecessorNumbers predecessors;
     private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
     private final AtomicBoolean resyncScheduled = new AtomicBoolean();
     private final List<ListenerRegistration> subscriptions;
     private volatile @Nullable Standby standby;
+
+    /** A healthy standby that is being replaced by one in another site. It gets all records until that one is confirmed. */
+    private volatile @Nullable NodeId retiring;
+
+    private final Object standbyChange = new Object();
     private volatile boolean closed;
     private volatile boolean draining;
     private volatile boolean hasPeers;
@@ -99,6 +106,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 new ReplicaStore(cluster, endpoints, fromLog, router, timers, limits, memory.replicas(), priorities);
         this.barrier = new ReplicationBarrier(this::awaitPeers);
         this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers().cache());
+        this.predecessors = new PredecessorNumbers(cluster, endpoints);
         store.scheduleCleanup();
         subscriptions = List.of(cluster.standbys().onStandbyChange(this::onStandbyChanged), store::close);
 
@@ -132,7 +140,17 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     // The following methods handle a change of the standby node and send it snapshots of all sessions.
 
     private void onStandbyChanged(@Nullable Standby next) {
-        standby = next;
+        synchronized (standbyChange) {
+            Standby previous = standby;
+            retiring = Stream.of(retiring, previous == null ? null : previous.node())
+                    .filter(node -> node != null
+                            && next != null
+                            && !node.equals(next.node())
+                            && cluster.standbys().acceptsReplicas(node))
+                    .findFirst()
+                    .orElse(null);
+            standby = next;
+        }
         failoverPossible = next != null || (failoverPossible && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS);
         if (next != null) {
             replicateAll(next);
@@ -202,6 +220,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                     && session.isResumable()
                     && ReplicaWriter.of(session).isReplicated()) {
                 replicateSnapshot(session);
+            } else {
+                ReplicaWriter.of(session).replicateBuffered();
             }
         }
         batcher.whenStandbyAcknowledges(
@@ -218,7 +238,16 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         Retry.whileNeeded(
                 timers,
                 () -> cluster.serving() && current.equals(standby),
-                () -> cluster.standbys().confirmStandby(current));
+                () -> cluster.standbys().confirmStandby(current).thenRun(() -> onConfirmed(current)));
+    }
+
+    private void onConfirmed(Standby confirmed) {
+        synchronized (standbyChange) {
+            if (confirmed.equals(standby)
+                    && confirmed.node().equals(cluster.standbys().standbyOf(cluster.self()))) {
+                retiring = null;
+            }
+        }
     }
 
     /**
@@ -303,7 +332,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private ReplicationBatcher newBatcher(EventLoop loop) {
         TasksAwaitingStandbyAck unconfirmed =
                 new TasksAwaitingStandbyAck(loop, timers, this::isStandbyResponsive, this::checkQuorum);
-        return new ReplicationBatcher(loop, cluster.bus(), unconfirmed, () -> standby, this::scheduleResync);
+        return new ReplicationBatcher(
+                loop, cluster.bus(), unconfirmed, () -> standby, () -> retiring, this::scheduleResync);
     }
 
     @Override
@@ -422,6 +452,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     ReplicaStore store() {
         return store;
+    }
+
+    PredecessorNumbers predecessors() {
+        return predecessors;
     }
 
     FailoverRouting router() {

@@ -290,6 +290,7 @@ public final class ClientSession extends Endpoint implements UserSession {
     public void closeAsReplaced(StreamError error) {
         onLoop(() -> {
             discardsWaitingStanzas = !isClosed() && manager.isEnabled();
+            manager.replication().passNumbersToSuccessor();
             end(error);
         });
     }

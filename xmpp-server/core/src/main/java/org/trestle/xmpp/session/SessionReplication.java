@@ -45,4 +45,7 @@ public interface SessionReplication {
 
     /** Returns whether {@link #recordArrival} is known to have recorded this sequence number. */
     boolean hasReceived(String sequenceId, int sequenceNumber);
+
+    /** Tells the session that has replaced this one how far each sender had got. */
+    void passNumbersToSuccessor();
 }

@@ -35,7 +35,16 @@ public final class DuplicateFilter {
     private static final int FORGOTTEN_RANGE = 2;
     private static final int PRESUMED_RANGE = 3;
 
+    /** Starts the name of an entry of {@link #inherited}, which release 1.1 passes on like a sender's. */
+    private static final String INHERITED = "^";
+
+    private static final int MAX_INHERITED_SENDERS = 256;
+
     private final Map<String, ReceivedNumbers> bySender = BoundedMap.lru(MAX_SENDERS);
+
+    /** The highest numbers that the recipient's predecessors have received, until a higher one arrives here. */
+    private Map<String, Integer> inherited = Map.of();
+
     private long numberBytes;
 
     /** Records a sequence number. Errors come from different recipients, so they are never late. */
@@ -49,11 +58,46 @@ public final class DuplicateFilter {
         if (isForgotten) {
             return Arrival.UNKNOWN;
         }
-        return isLate ? Arrival.LATE : Arrival.IN_ORDER;
+        return isLate || inherited.containsKey(sender) ? Arrival.LATE : Arrival.IN_ORDER;
+    }
+
+    /** Returns the highest numbers of the most recent senders, including the inherited ones. */
+    public Map<String, Integer> highestNumbers() {
+        Map<String, Integer> highest = BoundedMap.lru(MAX_INHERITED_SENDERS);
+        highest.putAll(inherited);
+        bySender.forEach((sender, numbers) -> {
+            if (!StanzaOrigin.isOfRefusal(sender)) {
+                highest.putIfAbsent(sender, numbers.highest());
+            }
+        });
+        return highest;
+    }
+
+    /**
+     * Treats the stanzas up to a predecessor's {@link #highestNumbers} as late. They are no duplicates, because its client
+     * may not have read them. Returns whether the filter has changed.
+     */
+    public boolean inherit(Map<String, Integer> highest) {
+        boolean hasChanged = false;
+        for (Map.Entry<String, Integer> each : highest.entrySet()) {
+            ReceivedNumbers own = bySender.get(each.getKey());
+            Integer known = inherited.get(each.getKey());
+            if ((own == null || each.getValue() - own.highest() > 0)
+                    && (known == null || each.getValue() - known > 0)) {
+                inherited = inherited.isEmpty() ? BoundedMap.lru(MAX_INHERITED_SENDERS) : inherited;
+                inherited.put(each.getKey(), each.getValue());
+                hasChanged = true;
+            }
+        }
+        return hasChanged;
     }
 
     /** Records a sequence number, and returns false if it is known to be a duplicate. */
     public boolean isNew(String sender, int number) {
+        Integer ofPredecessor = inherited.get(sender);
+        if (ofPredecessor != null && number - ofPredecessor > 0) {
+            inherited.remove(sender);
+        }
         ReceivedNumbers numbers = bySender.get(sender);
         if (numbers == null) {
             numbers = new ReceivedNumbers();
@@ -84,7 +128,7 @@ public final class DuplicateFilter {
 
     /** Returns an estimate of the heap that the filter holds, in bytes. */
     public long footprint() {
-        return (long) bySender.size() * SENDER_BYTES + numberBytes;
+        return ((long) bySender.size() + inherited.size()) * SENDER_BYTES + numberBytes;
     }
 
     /** Frees memory by forgetting the older numbers, and all but the most recently used senders. */
@@ -117,9 +161,10 @@ public final class DuplicateFilter {
     }
 
     public void write(ByteBuf out) {
-        long entries = bySender.values().stream()
-                .mapToLong(numbers -> numbers.blockCount() + 2L)
-                .sum();
+        long entries = inherited.size()
+                + bySender.values().stream()
+                        .mapToLong(numbers -> numbers.blockCount() + 2L)
+                        .sum();
         if (entries == 0) {
             StanzaCodec.number(out, 0);
             return;
@@ -133,6 +178,7 @@ public final class DuplicateFilter {
                     out, "", numbers.presumesReceived() ? PRESUMED_RANGE : FORGOTTEN_RANGE, numbers.forgottenRange());
             writeEntry(out, sender, numbers.highest(), windowOf(numbers));
         });
+        inherited.forEach((sender, highest) -> writeEntry(out, INHERITED + sender, highest, 0));
         writeEntry(out, "", END, 0);
     }
 
@@ -149,7 +195,9 @@ public final class DuplicateFilter {
             String sender = StanzaCodec.text(in);
             int first = in.readInt();
             long second = in.readLong();
-            if (!sender.isEmpty() || exact != null) {
+            if (exact == null && sender.startsWith(INHERITED)) {
+                filter.inherit(Map.of(sender.substring(INHERITED.length()), first));
+            } else if (!sender.isEmpty() || exact != null) {
                 filter.put(sender, exact == null ? fromWindow(sender, first, second) : exact);
                 exact = null;
             } else if (first == BLOCK) {

@@ -110,7 +110,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         this.directory = dependencies.cluster().directory();
         this.bus = dependencies.cluster().bus();
         this.self = dependencies.cluster()::self;
-        this.moves = new UnsettledMoves(bus, dependencies.endpoints()::loops);
+        this.moves = new UnsettledMoves(bus, dependencies.endpoints()::loops, self);
         this.isIncoming = dependencies.endpoints()::isExpected;
         this.sendersOf = sendersOf;
         this.listener = listener;
@@ -303,7 +303,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     @Override
     public void moved(Binding before, Binding after) {
         if (!before.waiting() && !before.node().equals(self.get())) {
-            moves.add(after.session(), before.node(), loop -> release(loop, after));
+            moves.add(after.session(), before.node(), after.node(), loop -> release(loop, after));
         }
         releaseAll(after);
     }

@@ -31,6 +31,7 @@ import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.RebindOrderGuard;
+import org.trestle.xmpp.session.SessionLifecycle;
 
 /** The last step of routing: passes a stanza to a local endpoint on its event loop, or to another node. */
 public final class StanzaDispatcher {
@@ -224,9 +225,7 @@ public final class StanzaDispatcher {
             return;
         }
         // This comes first, so that a duplicate is not refused, and the duplicate of a refused stanza is not delivered.
-        Arrival arrival = envelope.sequenceNumber() == 0
-                ? Arrival.IN_ORDER
-                : endpoint.recordArrival(envelope.session(), envelope.sequenceNumber());
+        Arrival arrival = envelope.sequenceNumber() == 0 ? Arrival.IN_ORDER : recordArrival(endpoint, envelope);
         Stanza stanza = undelivered.admit(endpoint, arrival, recipient == RecipientSelectionMode.EACH, envelope);
         if (stanza == null) {
             skipped(endpoint, envelope);
@@ -245,6 +244,15 @@ public final class StanzaDispatcher {
         } else {
             deliverInOrder(endpoint, stanza, recipient, envelope);
         }
+    }
+
+    /** A session that is still being bound may not have its predecessors' numbers yet, so a forwarded stanza counts as late. */
+    private static Arrival recordArrival(Endpoint endpoint, Envelope envelope) {
+        Arrival arrival = endpoint.recordArrival(envelope.session(), envelope.sequenceNumber());
+        boolean isForPredecessor = envelope.hops() > 1
+                && endpoint instanceof ClientSession session
+                && session.lifecycle().phase() == SessionLifecycle.Phase.BINDING;
+        return isForPredecessor && arrival == Arrival.IN_ORDER ? Arrival.LATE : arrival;
     }
 
     private static boolean isBehindLog(RebindOrderGuard guard, Envelope envelope) {

@@ -1,55 +1,87 @@
 package org.trestle.xmpp.route.delivery;
 
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.xmpp.route.bus.FrameType;
 
 /**
  * The sessions that have just left a running node, to which this node may have sent stanzas that have not arrived yet. That node
  * forwards them, so later stanzas must not go to the session's new node before the forwarded ones have
- * arrived there. The bus's second acknowledgement shows that, however long it takes. Thread-safe.
+ * arrived there. The bus's second acknowledgement shows that, however long it takes.
+ *
+ * <p>The session may move again meanwhile. Its moves therefore settle in their order, and an empty frame to the new node stands
+ * in for the forwarded ones, so that the next move waits until that node has passed them on too. Thread-safe.
  */
 final class UnsettledMoves {
     private final NodeBus bus;
     private final Supplier<Set<EventLoop>> loops;
+    private final Supplier<NodeId> self;
 
-    /** For each such session, the event loops whose frames from before the move are unacknowledged. */
-    private final Map<String, Set<EventExecutor>> bySession = new ConcurrentHashMap<>();
+    /** For each such session, the event loops on which its last move has not settled. */
+    private final Map<String, Map<EventExecutor, CompletableFuture<Void>>> bySession = new ConcurrentHashMap<>();
 
-    UnsettledMoves(NodeBus bus, Supplier<Set<EventLoop>> loops) {
+    UnsettledMoves(NodeBus bus, Supplier<Set<EventLoop>> loops, Supplier<NodeId> self) {
         this.bus = bus;
         this.loops = loops;
+        this.self = self;
     }
 
     /** @param onSettled runs on each event loop when its earlier frames have been forwarded */
-    void add(String session, NodeId previous, Consumer<EventExecutor> onSettled) {
-        Set<EventLoop> all = loops.get();
+    void add(String session, NodeId previous, NodeId next, Consumer<EventExecutor> onSettled) {
+        List<EventLoop> all = List.copyOf(loops.get());
         if (all.isEmpty()) {
             return;
         }
-        Set<EventExecutor> waiting = ConcurrentHashMap.newKeySet();
-        waiting.addAll(all);
-        bySession.put(session, waiting);
+        Map<EventExecutor, CompletableFuture<Void>> waiting = new ConcurrentHashMap<>();
+        all.forEach(loop -> waiting.put(loop, new CompletableFuture<>()));
+        Map<EventExecutor, CompletableFuture<Void>> earlierMove =
+                Objects.requireNonNullElse(bySession.put(session, waiting), Map.of());
         for (EventLoop loop : all) {
+            Runnable settle = () -> {
+                CompletableFuture<Void> settled = Objects.requireNonNull(waiting.remove(loop));
+                if (waiting.isEmpty()) {
+                    bySession.remove(session, waiting);
+                }
+                settled.complete(null);
+                onSettled.accept(loop);
+            };
             try {
-                loop.execute(() -> bus.onReplicated(previous::equals, () -> {
-                    waiting.remove(loop);
-                    if (waiting.isEmpty()) {
-                        bySession.remove(session, waiting);
+                loop.execute(() -> {
+                    CompletableFuture<Void> earlier = earlierMove.get(loop);
+                    if (earlier == null) {
+                        whenForwarded(previous, next, settle);
+                    } else {
+                        earlier.thenRun(() -> whenForwarded(previous, next, settle));
                     }
-                    onSettled.accept(loop);
-                }));
+                });
             } catch (RejectedExecutionException stopped) {
                 waiting.remove(loop);
             }
         }
+    }
+
+    private void whenForwarded(NodeId previous, NodeId next, Runnable task) {
+        AtomicBoolean hasWaited = new AtomicBoolean();
+        bus.onReplicated(previous::equals, () -> {
+            if (hasWaited.get() && !next.equals(self.get())) {
+                bus.sendOrQueue(next, ByteBufAllocator.DEFAULT.buffer(1).writeByte(FrameType.REPLICATION));
+            }
+            task.run();
+        });
+        hasWaited.set(true);
     }
 
     void remove(String session) {
@@ -58,7 +90,7 @@ final class UnsettledMoves {
 
     /** Returns whether the calling event loop has to wait before it sends a new stanza to the session. */
     boolean delays(String session) {
-        Set<EventExecutor> waiting = bySession.isEmpty() ? null : bySession.get(session);
-        return waiting != null && waiting.contains(bus.loop());
+        Map<EventExecutor, ?> waiting = bySession.isEmpty() ? null : bySession.get(session);
+        return waiting != null && waiting.containsKey(bus.loop());
     }
 }
