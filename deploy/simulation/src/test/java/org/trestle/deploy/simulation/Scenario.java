@@ -130,7 +130,11 @@ final class Scenario {
                     "all nodes have a standby",
                     () -> isServing() && withoutStandby().isEmpty(),
                     this::withoutStandby);
-            await("the bridge's backlog is handled", () -> !workload.hasBridgeBacklog(), workload::unsettled);
+            // The rules judge a stanza by the faults of its own episode, so none may be left for the next one.
+            await(
+                    "the episode's stanzas are handled",
+                    () -> workload.unsettled().isEmpty(),
+                    workload::unsettled);
             workload.endEpisode();
             history.record("operator", HistoryEvent.NO_NODE, EventType.WHOLE);
         }

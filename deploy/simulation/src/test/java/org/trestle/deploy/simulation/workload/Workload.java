@@ -364,11 +364,6 @@ public final class Workload {
         return busy != null && !unsettled().isEmpty();
     }
 
-    /** Returns whether the bridge's stanzas still wait. The history has no acknowledgement that says when they were handled. */
-    public boolean hasBridgeBacklog() {
-        return peers.stream().anyMatch(peer -> !(peer instanceof Client) && !peer.isSettled());
-    }
-
     /** Lets the client that logs in again acknowledge what it has received, so that the next episode does not repeat it. */
     public void endEpisode() {
         clients.stream()
