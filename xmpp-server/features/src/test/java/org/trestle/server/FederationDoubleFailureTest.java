@@ -317,4 +317,16 @@ final class FederationDoubleFailureTest {
         alice.until("<a [^>]*h=." + MESSAGES);
         expectAllOnceAndInOrder();
     }
+
+    @Test
+    void anOwnerThatStopsWithoutALeaseKeepsItsStanzasInsteadOfReturningThem() throws Exception {
+        start(3);
+        sendAndAwaitAcknowledgement();
+        a.lose(0);
+
+        TestCluster.await(a.servers.get(0).closeWithNode());
+
+        assertEquals(0, a.counted("stanza-bounced"));
+        expectAllOnceAndInOrder();
+    }
 }

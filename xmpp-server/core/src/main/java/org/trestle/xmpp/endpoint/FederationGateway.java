@@ -1,6 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
@@ -34,7 +35,7 @@ public interface FederationGateway {
         public void receive(NodeId from, ByteBuf frame, boolean senderLost) {}
 
         @Override
-        public void returned(ByteBuf frame) {}
+        public void returned(ByteBuf frame, Duration age) {}
     };
 
     /** The prefix of the session ID of a user of another server. No other session ID contains a colon. */
@@ -105,5 +106,5 @@ public interface FederationGateway {
      * Handles a federation frame that this node sent to another node and that the cluster's message bus has returned,
      * because it may not have been delivered. The frame must not be retained.
      */
-    void returned(ByteBuf frame);
+    void returned(ByteBuf frame, Duration age);
 }

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.route;
 
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -246,7 +247,13 @@ public final class Router implements StanzaRouter {
 
     private void handleReturned(NodeBus.ReturnedFrame returned) {
         if (FrameType.of(returned.frame()) == FrameType.FEDERATION) {
-            dependencies.delivery().remoteDomains().returned(returned.frame());
+            dependencies
+                    .delivery()
+                    .remoteDomains()
+                    .returned(
+                            returned.frame(),
+                            Duration.between(
+                                    returned.at(), dependencies.timers().now()));
         } else {
             returnedStanzas.returned(returned);
         }

@@ -48,6 +48,13 @@ final class DomainLink {
      */
     private static final Duration SHORT_IDLE_TIMEOUT = Duration.ofSeconds(10);
 
+    private static final StanzaError STOPPING = StanzaError.of(
+            StanzaError.Condition.REMOTE_SERVER_TIMEOUT,
+            "this server is stopping; this stanza may or may not have been delivered");
+    private static final StanzaError NODE_WAS_AWAY = StanzaError.of(
+            StanzaError.Condition.REMOTE_SERVER_TIMEOUT,
+            "the sender's node was out of service; this stanza may or may not have been delivered");
+
     private final OutboundLinkDependencies services;
     private final DomainPair pair;
     private final Principal creator;
@@ -130,7 +137,11 @@ final class DomainLink {
     }
 
     /** Resends a forwarded stanza that the bus has returned, together with all others that are unconfirmed. */
-    void returned(QueuedStanza stanza) {
+    void returned(QueuedStanza stanza, Duration age) {
+        if (age.compareTo(KEEP_ALIVE) > 0) {
+            services.bounce(stanza, NODE_WAS_AWAY); // The owner's duplicate filter may be gone.
+            return;
+        }
         forwarder.drainTo(buffer::addReturned);
         buffer.addReturned(stanza, null);
         if (holds == 0) {
@@ -342,24 +353,30 @@ final class DomainLink {
         return sender == null ? holds > 0 || !forwarder.isEmpty() || !buffer.isEmpty() : sender.handOver();
     }
 
-    /**
-     * Releases the link and bounces its queued stanzas. Called when the server stops and no standby has taken the link
-     * over.
-     */
+    /** Releases the link and its queued stanzas. Called when the server stops and no standby has taken the link over. */
     void abandon() {
-        StanzaError error = StanzaError.of(
-                StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "this server is stopping; send the stanza again");
         if (sender != null) {
-            sender.stop().forEach(stanza -> services.bounce(stanza, error));
+            sender.stop().forEach(this::abandon);
             sender = null;
             ownership.resign();
         }
         replica.clear();
         forwarder.drainTo(buffer::addReturned);
         buffer.drainTo((stanza, handled) -> {
-            services.bounce(stanza, error);
+            abandon(stanza);
             LinkFailoverBuffer.complete(handled);
         });
+    }
+
+    /**
+     * A node without a lease cannot know whether another one has taken the link over and sent the stanza. It leaves the
+     * decision to the owner's duplicate filter when it serves again.
+     */
+    private void abandon(QueuedStanza stanza) {
+        if (services.cluster.hasValidLease()
+                || !services.cluster.bus().holdUntilServing(FederationFrameType.FORWARD.with(stanza))) {
+            services.bounce(stanza, STOPPING);
+        }
     }
 
     // The following methods handle the frames of other nodes.

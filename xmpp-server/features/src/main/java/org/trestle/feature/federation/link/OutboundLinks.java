@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -375,12 +376,12 @@ public final class OutboundLinks implements FederationGateway {
     }
 
     @Override
-    public void returned(ByteBuf frame) {
+    public void returned(ByteBuf frame, Duration age) {
         if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
             return; // A new standby gets the whole queue anyway, and a request for confirmation is repeated.
         }
         QueuedStanza stanza = QueuedStanza.read(frame, services::payerOf, federation.nanos());
-        Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza);
+        Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza, age);
         if (federation.loop().inEventLoop() && !closed) {
             task.run();
         } else {
