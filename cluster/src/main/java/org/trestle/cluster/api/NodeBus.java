@@ -78,7 +78,7 @@ public interface NodeBus {
     /**
      * Like {@link #sendOrQueue}, but flushes the frame and asks the destination to acknowledge it immediately.
      * {@code acknowledged} runs on the calling event loop when the acknowledgement arrives. It does not run if the
-     * frame is refused, or is returned to the sender as undeliverable.
+     * frame is refused, or is returned to the sender as undeliverable. An acknowledged frame is never returned.
      */
     SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable acknowledged);
 

@@ -119,7 +119,7 @@ final class EventLoopFrameSender {
 
     boolean admits(NodeId node, int bytes, Priority priority) {
         OutgoingFrames link = links.get(node);
-        return link == null ? bus.budget().admits(bytes, priority) : link.fits(bytes, priority);
+        return link == null ? bus.budget().admits(bytes, priority) : link.admits(bytes, priority);
     }
 
     /**

@@ -58,12 +58,4 @@ public final class FrameMemoryBudget {
         }
         return admitted;
     }
-
-    /**
-     * Returns whether memory is so scarce that a sender must discard each frame as soon as it is acknowledged. Normally
-     * a sender keeps acknowledged frames for a while, in case the receiving node fails before it has processed them.
-     */
-    boolean isScarce() {
-        return !budget.admits(0, Priority.UNAUTHENTICATED);
-    }
 }

@@ -1,9 +1,11 @@
 package org.trestle.cluster.bus;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -61,7 +63,7 @@ final class OutgoingFrames {
     /**
      * Frames that the receiving node has acknowledged but whose effects it may not have replicated to its standby node
      * yet. They are kept until it confirms that replication. A network partition between the receiver and its standby
-     * can delay the confirmation.
+     * can delay the confirmation. An urgent frame, which is itself a replication, leaves only an empty entry.
      */
     private final Deque<Sent> acked = new ArrayDeque<>();
 
@@ -69,6 +71,7 @@ final class OutgoingFrames {
 
     private long acknowledged;
     private long bytes;
+    private long ackedBytes;
     /** The number of unacknowledged frames that have been written to the link since it last failed. */
     private int written;
 
@@ -125,6 +128,11 @@ final class OutgoingFrames {
                 && budget.admits(length, bytes, unacknowledged.size(), priority);
     }
 
+    /** Like {@link #fits}, for a client's frame. The retained frames count too, which leaves room for replication. */
+    boolean admits(int length, Priority priority) {
+        return fits(length, priority) && budget.admits(length, bytes + ackedBytes, unacknowledged.size(), priority);
+    }
+
     /** Returns the sequence number of the next frame. */
     long next() {
         return acknowledged + unacknowledged.size() + 1;
@@ -158,15 +166,21 @@ final class OutgoingFrames {
         if (fresh < 0 || fresh > unacknowledged.size()) {
             return; // Ignore a stale or invalid acknowledgement.
         }
+        Iterator<Urgent> urgentFrames = urgent.iterator();
+        Urgent nextUrgent = urgentFrames.hasNext() ? urgentFrames.next() : null;
         for (long i = 0; i < fresh; i++) {
             Sent sent = unacknowledged.remove();
             bytes -= sent.frame().readableBytes();
-            acked.add(sent);
+            if (nextUrgent != null && nextUrgent.number == acknowledged + i + 1) {
+                nextUrgent = urgentFrames.hasNext() ? urgentFrames.next() : null;
+                release(sent.frame());
+                acked.add(new Sent(node, Unpooled.EMPTY_BUFFER, sent.at, sent.position));
+            } else {
+                ackedBytes += sent.frame().readableBytes();
+                acked.add(sent);
+            }
         }
         acknowledged = count;
-        while (!acked.isEmpty() && budget.isScarce()) {
-            forgetOldest();
-        }
         written = (int) Math.max(0, written - fresh);
         if (fresh > 0) {
             checks = 0;
@@ -210,7 +224,7 @@ final class OutgoingFrames {
      * {@code open} is true if the link is writable.
      */
     void check(boolean open, long now) {
-        while (!acked.isEmpty() && (budget.isScarce() || now - acked.element().at > MAX_RETENTION_NANOS)) {
+        while (!acked.isEmpty() && now - acked.element().at > MAX_RETENTION_NANOS) {
             forgetOldest();
         }
         if (!open || unacknowledged.isEmpty()) {
@@ -230,6 +244,13 @@ final class OutgoingFrames {
 
     private void forgetOldest() {
         ByteBuf frame = acked.remove().frame;
+        if (frame.isReadable()) {
+            ackedBytes -= frame.readableBytes();
+            release(frame);
+        }
+    }
+
+    private void release(ByteBuf frame) {
         budget.release(frame);
         frame.release();
     }
@@ -238,9 +259,10 @@ final class OutgoingFrames {
     List<Sent> drain() {
         List<Sent> all = new ArrayList<>(unacknowledged.size());
 
-        acked.forEach(sent -> all.add(sent.asAcked()));
+        acked.stream().filter(sent -> sent.frame.isReadable()).forEach(sent -> all.add(sent.asAcked()));
         all.addAll(unacknowledged);
         acked.clear();
+        ackedBytes = 0;
         unacknowledged.clear();
         bytes = 0;
         written = 0;

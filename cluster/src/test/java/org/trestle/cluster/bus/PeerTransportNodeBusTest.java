@@ -528,4 +528,25 @@ final class PeerTransportNodeBusTest {
         pass(1000);
         assertEquals(1, big.refCnt(), "nothing is kept in memory");
     }
+
+    @Test
+    void aFullBudgetRefusesNewFramesAndForgetsNoneThatIsUnreplicated() {
+        End sender = new End(C, 1 << 20);
+        b.bus.keepAtSendersUntil(new CompletableFuture<>());
+        int taken = 0;
+        while (sender.bus.admits(B, Integer.BYTES, Priority.RESERVED)) {
+            sender.bus.sendOrQueue(B, number(taken));
+            assertTrue(++taken < 4096);
+            pass(1);
+        }
+        pass(200);
+        assertEquals(SendResult.SENT, sender.bus.sendUrgently(B, number(-1), () -> {}));
+        pass(200);
+
+        members.ended.add(20L);
+        pass(1000);
+
+        assertEquals(upTo(taken), sender.acknowledged);
+        assertEquals(0, sender.registry.get(ResourceBudget.USED_METER).gauge().value());
+    }
 }
