@@ -284,4 +284,49 @@ final class ResentStanzaTest extends ArchiveFixture {
         last.expectMessage("fourth");
         expectUnknownOutcome(bridge);
     }
+
+    private void sendLargeResults(Peer from, int count) throws Exception {
+        for (int i = 0; i < count; i++) {
+            from.send(Iq.of(
+                    Iq.Type.RESULT,
+                    null,
+                    bob.jid,
+                    "large",
+                    Element.of("act", "urn:example").text("x".repeat(200_000)).build()));
+        }
+        cluster.settleAll();
+    }
+
+    @Test
+    void aSessionEndsIfItWouldMissAResultBeyondTheReserveOfTheFailoverBuffer() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        enabled(bob);
+        loseNode(1);
+
+        sendLargeResults(bridge, 45);
+        assertEquals(1, cluster.node(0).directory.bindings(BOB).size());
+
+        sendLargeResults(bridge, 5);
+        TestCluster.awaitCondition(
+                "the session has ended",
+                () -> cluster.node(0).directory.bindings(BOB).isEmpty());
+    }
+
+    @Test
+    void theSenderLearnsOfAnArchivedMessageThatNoNodeHadRoomToKeep() throws Exception {
+        cluster.settleAll();
+        cluster.log().lag(cluster.node(1).id, true);
+        cluster.kill(cluster.node(1));
+        for (int i = 0; i < 80; i++) {
+            chat(alice, RESOURCE, "<body>" + "x".repeat(200_000) + "</body>");
+        }
+        new IqRequester(alice).result(Iq.Type.GET, TestCluster.DOMAIN, "<ping xmlns='urn:xmpp:ping'/>");
+
+        cluster.declareLost(cluster.node(1));
+
+        TestCluster.awaitCondition(
+                "the sender has the error",
+                () -> errorsOf(alice).stream()
+                        .anyMatch(error -> error.content().xml().contains("too many were in flight")));
+    }
 }

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.stanza.StanzaCodec;
 
@@ -16,7 +17,7 @@ import org.trestle.protocol.stanza.StanzaCodec;
  * forgotten}.
  */
 public final class DuplicateFilter {
-    /** The number of senders that are tracked. The least recently used one is evicted. */
+    /** The number of senders that are tracked. The least recently used one joins the {@link EvictedSenders}. */
     static final int MAX_SENDERS = 10_000;
 
     /** The heap that all senders' numbers may take, beyond each sender's allowance, before the older ones are forgotten. */
@@ -35,6 +36,9 @@ public final class DuplicateFilter {
     private static final int FORGOTTEN_RANGE = 2;
     private static final int PRESUMED_RANGE = 3;
 
+    /** The long of this entry is the number of the following ones, each with an evicted sender's highest number and hash. */
+    private static final int EVICTED = 4;
+
     /** Starts the name of an entry of {@link #inherited}, which release 1.1 passes on like a sender's. */
     private static final String INHERITED = "^";
 
@@ -45,11 +49,12 @@ public final class DuplicateFilter {
     /** The highest numbers that the recipient's predecessors have received, until a higher one arrives here. */
     private Map<String, Integer> inherited = Map.of();
 
+    private final EvictedSenders evicted = new EvictedSenders();
     private long numberBytes;
 
     /** Records a sequence number. Errors come from different recipients, so they are never late. */
     public Arrival record(String sender, int number) {
-        ReceivedNumbers numbers = bySender.get(sender);
+        ReceivedNumbers numbers = numbersOf(sender);
         boolean isLate = numbers != null && number - numbers.highest() < 0 && !StanzaOrigin.isOfRefusal(sender);
         boolean isForgotten = isLate && hasForgotten(sender, number);
         if (!isNew(sender, number)) {
@@ -98,7 +103,7 @@ public final class DuplicateFilter {
         if (ofPredecessor != null && number - ofPredecessor > 0) {
             inherited.remove(sender);
         }
-        ReceivedNumbers numbers = bySender.get(sender);
+        ReceivedNumbers numbers = numbersOf(sender);
         if (numbers == null) {
             numbers = new ReceivedNumbers();
             put(sender, numbers);
@@ -122,13 +127,13 @@ public final class DuplicateFilter {
 
     /** Returns whether a sequence number is so old that {@link #isNew} would accept it even if it were a duplicate. */
     public boolean hasForgotten(String sender, int number) {
-        ReceivedNumbers numbers = bySender.get(sender);
+        ReceivedNumbers numbers = numbersOf(sender);
         return numbers != null && !numbers.presumesReceived() && numbers.hasForgotten(number);
     }
 
     /** Returns an estimate of the heap that the filter holds, in bytes. */
     public long footprint() {
-        return ((long) bySender.size() + inherited.size()) * SENDER_BYTES + numberBytes;
+        return ((long) bySender.size() + inherited.size()) * SENDER_BYTES + numberBytes + evicted.footprint();
     }
 
     /** Frees memory by forgetting the older numbers, and all but the most recently used senders. */
@@ -137,17 +142,30 @@ public final class DuplicateFilter {
         shrink();
     }
 
+    /** Returns a sender's numbers, and tracks it again if it was evicted. */
+    private @Nullable ReceivedNumbers numbersOf(String sender) {
+        ReceivedNumbers numbers = bySender.get(sender);
+        if (numbers != null) {
+            return numbers;
+        }
+        evicted.remove(sender).ifPresent(highest -> put(sender, ReceivedNumbers.knowingOnly(highest)));
+        return bySender.get(sender);
+    }
+
     private void put(String sender, ReceivedNumbers numbers) {
         evictBeyond(MAX_SENDERS - 1); // The map would evict a sender without updating the footprint.
         bySender.put(sender, numbers);
         numberBytes += numbers.footprint();
     }
 
-    /** Forgets all but the most recently used senders. */
-    public void evictBeyond(int senders) {
+    private void evictBeyond(int senders) {
         while (bySender.size() > senders) {
-            Iterator<ReceivedNumbers> oldestFirst = bySender.values().iterator();
-            numberBytes -= oldestFirst.next().footprint();
+            Iterator<Map.Entry<String, ReceivedNumbers>> oldestFirst =
+                    bySender.entrySet().iterator();
+            Map.Entry<String, ReceivedNumbers> oldest = oldestFirst.next();
+            numberBytes -= oldest.getValue().footprint();
+            evicted.add(
+                    EvictedSenders.hashOf(oldest.getKey()), oldest.getValue().highest());
             oldestFirst.remove();
         }
     }
@@ -162,6 +180,7 @@ public final class DuplicateFilter {
 
     public void write(ByteBuf out) {
         long entries = inherited.size()
+                + (evicted.size() == 0 ? 0 : evicted.size() + 1L)
                 + bySender.values().stream()
                         .mapToLong(numbers -> numbers.blockCount() + 2L)
                         .sum();
@@ -179,6 +198,12 @@ public final class DuplicateFilter {
             writeEntry(out, sender, numbers.highest(), windowOf(numbers));
         });
         inherited.forEach((sender, highest) -> writeEntry(out, INHERITED + sender, highest, 0));
+        if (evicted.size() > 0) {
+            writeEntry(out, "", EVICTED, evicted.size());
+            for (int i = 0; i < evicted.size(); i++) {
+                writeEntry(out, "", evicted.highest(i), evicted.hash(i));
+            }
+        }
         writeEntry(out, "", END, 0);
     }
 
@@ -191,15 +216,21 @@ public final class DuplicateFilter {
         DuplicateFilter filter = new DuplicateFilter();
         LongStream.Builder blocks = LongStream.builder();
         ReceivedNumbers exact = null;
+        long evictedLeft = 0;
         for (long count = StanzaCodec.number(in); count > 0; count--) {
             String sender = StanzaCodec.text(in);
             int first = in.readInt();
             long second = in.readLong();
-            if (exact == null && sender.startsWith(INHERITED)) {
+            if (evictedLeft > 0) {
+                evictedLeft--;
+                filter.evicted.add(second, first);
+            } else if (exact == null && sender.startsWith(INHERITED)) {
                 filter.inherit(Map.of(sender.substring(INHERITED.length()), first));
             } else if (!sender.isEmpty() || exact != null) {
                 filter.put(sender, exact == null ? fromWindow(sender, first, second) : exact);
                 exact = null;
+            } else if (first == EVICTED) {
+                evictedLeft = second;
             } else if (first == BLOCK) {
                 blocks.add(second);
             } else if (first == FORGOTTEN_RANGE || first == PRESUMED_RANGE) {

@@ -37,6 +37,14 @@ final class ReceivedNumbers {
         return numbers;
     }
 
+    /** Returns a set that has this number, and has forgotten all earlier ones. */
+    static ReceivedNumbers knowingOnly(int highest) {
+        ReceivedNumbers numbers = presumingAllBefore(highest);
+        numbers.presumesReceived = false;
+        numbers.add(highest);
+        return numbers;
+    }
+
     /** Adds a number, and returns whether it was absent. */
     boolean add(int number) {
         int index = indexOf(number);

@@ -3,6 +3,7 @@ package org.trestle.xmpp.route.bus;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
@@ -33,6 +34,9 @@ public record Envelope(
         implements StanzaOrigin {
     /** A stanza with more hops than this is not forwarded again. */
     public static final int MAX_HOPS = 3;
+
+    /** The room beyond a queue's limit for the stanzas that {@linkplain #mustArrive must arrive}. */
+    public static final long QUEUE_RESERVE_BYTES = 1 << 20;
 
     public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber) {
         this(stanza, source, hops, session, sequenceNumber, null);
@@ -128,6 +132,15 @@ public record Envelope(
 
     /** Charges this stanza to the routing budget, for a queue of this size and limit. Returns null if it does not fit. */
     public @Nullable RoutingCharge tryCharge(SessionMemoryBudgets memory, long queuedBytes, long maxQueuedBytes) {
-        return memory.tryAcquireRouting(stanza, source, priority(), queuedBytes, maxQueuedBytes);
+        return memory.tryAcquireRouting(
+                stanza, source, priority(), queuedBytes, maxQueuedBytes + (mustArrive() ? QUEUE_RESERVE_BYTES : 0));
+    }
+
+    /** Returns whether nobody would learn of the stanza's refusal. An anonymous sender gets no such protection. */
+    public boolean mustArrive() {
+        return priority() != Priority.ANONYMOUS
+                && (stanza.isError()
+                        || (stanza instanceof Iq iq && !iq.isRequest())
+                        || (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE));
     }
 }

@@ -23,6 +23,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.session.FailoverRouting;
@@ -38,10 +39,13 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     private static final String SUBJECT = "applied-range";
     private static final Duration CONFIRMATION_INTERVAL = Duration.ofMillis(50);
 
-    /** Messages beyond this limit are not retained. Their recipients still find them in the archive. */
+    /** Beyond this limit, only a message's addresses and ID are retained, so that its sender can get an error instead. */
+    private static final long MAX_CONTENT_BYTES = 14 << 20;
+
+    /** Beyond this limit, the sender gets that error at once. */
     private static final long MAX_BYTES = 16 << 20;
 
-    private record Retained(Message message, long index, Instant at) {}
+    private record Retained(Message message, boolean hasContent, long index, Instant at) {}
 
     private static final class SessionMessages {
         final Queue<Retained> messages = new ArrayDeque<>(4);
@@ -59,6 +63,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     private final LogDeliveryQueue fromLog;
     private final Timers timers;
     private final FailoverRouting failover;
+    private final StanzaBouncer bounces;
     private final ListenerRegistration subscription;
     private final Object lock = new Object();
     private final Map<String, SessionMessages> bySession = new HashMap<>();
@@ -71,12 +76,13 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     /** The applied log index at the moment when this node's previous epoch ended, or 0. */
     private volatile long ownEpochEndIndex;
 
-    ArchivedMessageResendBuffer(RouterDependencies dependencies, FailoverRouting failover) {
+    ArchivedMessageResendBuffer(RouterDependencies dependencies, FailoverRouting failover, StanzaBouncer bounces) {
         this.cluster = dependencies.cluster();
         this.endpoints = dependencies.endpoints();
         this.fromLog = dependencies.delivery().fromLog();
         this.timers = dependencies.timers();
         this.failover = failover;
+        this.bounces = bounces;
         this.subscription = cluster.directory().listen(this);
         cluster.rpc()
                 .register(
@@ -115,13 +121,18 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
 
     void add(Binding to, Message message, long index) {
         synchronized (lock) {
-            if (bytes + message.footprint() > MAX_BYTES) {
+            boolean hasContent = bytes + message.footprint() <= MAX_CONTENT_BYTES;
+            Message kept = hasContent
+                    ? message
+                    : new Message(message.type(), message.to(), message.from(), message.id(), null, Payload.EMPTY);
+            if (bytes + kept.footprint() > MAX_BYTES) {
+                cluster.bus().loop().execute(() -> bounces.bounce(kept, StanzaBouncer.ONLY_ARCHIVED));
                 return;
             }
-            bytes += message.footprint();
+            bytes += kept.footprint();
             SessionMessages session = bySession.computeIfAbsent(to.session(), first -> new SessionMessages());
             session.node = to.waiting() ? null : to.node();
-            session.messages.add(new Retained(message, index, timers.now()));
+            session.messages.add(new Retained(kept, hasContent, index, timers.now()));
             if (!to.waiting() && polled.add(to.node())) {
                 pollLater(to.node());
             }
@@ -231,10 +242,15 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     private void reroute(String sessionId) {
         SessionMessages session = remove(sessionId);
         if (session != null) {
-            cluster.bus()
-                    .loop()
-                    .execute(() -> session.messages.forEach(each ->
-                            failover.rerouteUnacknowledged(each.message, false, each.at, each.index, sessionId)));
+            cluster.bus().loop().execute(() -> session.messages.forEach(each -> reroute(sessionId, each)));
+        }
+    }
+
+    private void reroute(String sessionId, Retained retained) {
+        if (retained.hasContent) {
+            failover.rerouteUnacknowledged(retained.message, false, retained.at, retained.index, sessionId);
+        } else {
+            bounces.bounce(retained.message, StanzaBouncer.ONLY_ARCHIVED);
         }
     }
 

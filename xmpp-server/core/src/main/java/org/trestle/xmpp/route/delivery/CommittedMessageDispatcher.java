@@ -66,7 +66,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
         this.failover = failover;
         this.meters = meters;
         this.beforeDelivery = beforeDelivery;
-        this.resendBuffer = new ArchivedMessageResendBuffer(dependencies, failover);
+        this.resendBuffer = new ArchivedMessageResendBuffer(dependencies, failover, bounces);
     }
 
     /** Returns whether the session is on this node, or this node is its standby. */

@@ -17,6 +17,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.time.Retry;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeBus;
@@ -96,6 +98,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final Function<Jid, List<Jid>> sendersOf;
     private final JidPriorityClassifier priorities;
     private final Listener listener;
+    private final Timers timers;
+    private final Set<String> overrun = ConcurrentHashMap.newKeySet();
     private final Map<EventExecutor, LoopBuffer> buffersByLoop = new ConcurrentHashMap<>();
 
     /** For each sequence ID with buffered stanzas, a stage that completes when they have all been forwarded. */
@@ -114,6 +118,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         this.isIncoming = dependencies.endpoints()::isExpected;
         this.sendersOf = sendersOf;
         this.listener = listener;
+        this.timers = dependencies.timers();
     }
 
     /**
@@ -161,6 +166,17 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         RoutingCharge charge = loopBuffer.bytes + size > maxLoopBytes
                 ? null
                 : envelope.tryCharge(memory, queue.bytes, MAX_SESSION_BYTES);
+        if (charge == null && envelope.mustArrive()) {
+            charge = memory.tryAcquireRouting(
+                    envelope.stanza(),
+                    envelope.source(),
+                    Priority.RESERVED,
+                    queue.bytes,
+                    MAX_SESSION_BYTES + Envelope.QUEUE_RESERVE_BYTES);
+            if (charge == null) {
+                endOverrunSession(to);
+            }
+        }
         if (charge == null) {
             listener.overflowed(recipient, envelope);
             return true;
@@ -190,6 +206,18 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             loop.execute(() -> release(loop, to));
         }
         return true;
+    }
+
+    /** Ends a session that would miss a stanza unnoticed, as a full queue does on its node. Its client logs in again. */
+    private void endOverrunSession(Binding session) {
+        if (overrun.add(session.session())) {
+            Retry.whileNeeded(
+                    timers,
+                    () -> overrun.contains(session.session()),
+                    () -> directory
+                            .unbind(session.account(), session.resource(), session.session())
+                            .thenRun(() -> overrun.remove(session.session())));
+        }
     }
 
     /**
@@ -311,6 +339,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.@Nullable Cause cause) {
         moves.remove(binding.session());
+        overrun.remove(binding.session());
         releaseAll(binding);
     }
 }

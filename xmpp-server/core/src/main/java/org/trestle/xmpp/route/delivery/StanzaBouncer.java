@@ -39,6 +39,9 @@ public final class StanzaBouncer {
     static final StanzaError TOO_LATE = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
             "too many later stanzas have arrived to recognize a duplicate; " + UNKNOWN_OUTCOME);
+    static final StanzaError ONLY_ARCHIVED = StanzaError.of(
+            Condition.RESOURCE_CONSTRAINT,
+            "the message is in the recipient's archive, but too many were in flight; " + UNKNOWN_OUTCOME);
     static final StanzaError OVERTAKEN = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
             "the recipient moved while this stanza was in flight and has already received later "

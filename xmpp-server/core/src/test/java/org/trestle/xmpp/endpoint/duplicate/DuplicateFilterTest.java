@@ -120,6 +120,9 @@ final class DuplicateFilterTest {
     @Test
     void aFullFilterTakesLessThanHalfOfAFrame() {
         DuplicateFilter filter = new DuplicateFilter();
+        for (int sender = 0; sender < EvictedSenders.MAX_SENDERS; sender++) {
+            filter.isNew("evicted" + sender, 1);
+        }
         for (int block = 0; block < 45; block++) {
             for (int sender = 0; sender < DuplicateFilter.MAX_SENDERS; sender++) {
                 filter.isNew("0123456789abcdef.0123456789ab" + sender, block * Integer.SIZE);
@@ -160,6 +163,37 @@ final class DuplicateFilterTest {
         assertFalse(next.isNew("b", 991));
         assertTrue(next.isNew("a", 2_000));
         assertTrue(next.isNew("a", 991));
+    }
+
+    @Test
+    void theResentStanzasOfAnEvictedSenderAreNotTakenForNewOnes() {
+        DuplicateFilter filter = new DuplicateFilter();
+        for (int sender = 0; sender <= DuplicateFilter.MAX_SENDERS; sender++) {
+            filter.isNew("s" + sender, 1);
+            filter.isNew("s" + sender, 2);
+        }
+        filter.trim(64);
+        filter = copyOf(filter);
+
+        for (String sender : new String[] {"s0", "s5000"}) {
+            assertEquals(Arrival.UNKNOWN, filter.record(sender, 1));
+            assertEquals(Arrival.DUPLICATE, filter.record(sender, 2));
+            assertEquals(Arrival.IN_ORDER, filter.record(sender, 3));
+        }
+        assertEquals(Arrival.IN_ORDER, filter.record("new", 1));
+    }
+
+    @Test
+    void stanzasUpToAPredecessorsHighestNumberAreLate() {
+        DuplicateFilter filter = new DuplicateFilter();
+        assertTrue(filter.inherit(Map.of("s", 5)));
+        assertFalse(filter.inherit(Map.of("s", 4)));
+        filter = copyOf(filter);
+
+        assertEquals(Arrival.LATE, filter.record("s", 4));
+        assertEquals(Map.of("s", 5), filter.highestNumbers());
+        assertEquals(Arrival.LATE, filter.record("s", 5));
+        assertEquals(Arrival.IN_ORDER, filter.record("s", 6));
     }
 
     private static DuplicateFilter copyOf(DuplicateFilter filter) {

@@ -16,7 +16,10 @@ import org.trestle.feature.federation.policy.DomainPair;
 import org.trestle.feature.federation.session.FederationMeters.Event;
 import org.trestle.feature.federation.session.OutboundStream;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 
@@ -77,8 +80,11 @@ final class LinkSender {
     }
 
     void append(QueuedStanza stanza) {
+        boolean mayBeDuplicate = queue.hasForgotten(stanza);
         if (!queue.record(stanza)) {
             services.federation.meters().count(Event.DUPLICATE_DROPPED);
+        } else if (mayBeDuplicate && isExecutedOrShown(stanza.stanza())) {
+            services.bounce(stanza, OutboundLinkDependencies.TOO_LATE);
         } else if (failure != null && !failure.kind().isTemporary() && retry != null) {
             services.bounce(stanza, error(failure));
         } else if (!queue.isEndOfPresence(stanza)
@@ -94,6 +100,11 @@ final class LinkSender {
                 connect();
             }
         }
+    }
+
+    /** A second copy of any other stanza does no harm. */
+    private static boolean isExecutedOrShown(Stanza stanza) {
+        return stanza instanceof Iq iq ? iq.isRequest() : stanza instanceof Message && !stanza.isError();
     }
 
     /** Sends unavailable presence on behalf of a session that has ended. */

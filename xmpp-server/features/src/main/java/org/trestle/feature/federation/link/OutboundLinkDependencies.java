@@ -29,6 +29,9 @@ final class OutboundLinkDependencies {
     static final StanzaError QUEUE_FULL = StanzaError.of(
             StanzaError.Condition.RESOURCE_CONSTRAINT,
             "too much is queued for the recipient's server; try again later");
+    static final StanzaError TOO_LATE = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "too many later stanzas were sent to recognize a duplicate; this stanza may or may not have been delivered");
 
     private static final int SMALL_SENDER_DIVISOR = 256;
     private static final int RESERVED_QUEUE_DIVISOR = 16;

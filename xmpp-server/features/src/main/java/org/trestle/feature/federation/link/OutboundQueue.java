@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaCodec;
@@ -17,12 +19,18 @@ import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
  * thread-safe.
  */
 final class OutboundQueue {
-    /** The filter is not charged to a budget, and there may be many links. */
-    private static final int MAX_SENDERS = 1_000;
+    /** This much of the filter is a fixed cost of a link, whose number is limited. The rest is charged to the budget. */
+    private static final long FILTER_ALLOWANCE_BYTES = 16 << 10;
+
+    /** The senders to which the filter is trimmed when half of the budget is used, because stanzas need the other half. */
+    private static final int SENDERS_UNDER_PRESSURE = 64;
 
     private final StanzaBuffer stanzas;
     private final RemotePresenceRecipients presences;
     private DuplicateFilter filter = new DuplicateFilter();
+    private final ResourceBudget budget;
+    private long filterCharge;
+    private boolean isCleared;
     private long lastLogIndex;
     private int lastLogNumber;
     private @Nullable String resumptionId;
@@ -34,6 +42,7 @@ final class OutboundQueue {
     private int handled;
 
     OutboundQueue(BudgetShares budget) {
+        this.budget = budget.budget();
         this.stanzas = new StanzaBuffer(budget);
         this.presences = new RemotePresenceRecipients(budget);
     }
@@ -50,7 +59,7 @@ final class OutboundQueue {
      */
     boolean record(QueuedStanza stanza) {
         if (!stanza.isFromLog()) {
-            filter.evictBeyond(MAX_SENDERS);
+
             String original = stanza.originalSequenceId();
             if (original != null) {
                 if (filter.contains(original, stanza.number())) {
@@ -58,7 +67,9 @@ final class OutboundQueue {
                 }
                 filter.isNew(original, stanza.number()); // The stanza's sender may resend it too.
             }
-            return filter.isNew(stanza.sequenceId(), stanza.number());
+            boolean isNew = filter.isNew(stanza.sequenceId(), stanza.number());
+            chargeFilter();
+            return isNew;
         }
         if (!isAheadInLog(stanza)) {
             return false;
@@ -66,6 +77,29 @@ final class OutboundQueue {
         lastLogIndex = stanza.logIndex();
         lastLogNumber = stanza.number();
         return true;
+    }
+
+    /** Returns whether {@link #record} would accept the stanza even if it were a duplicate. */
+    boolean hasForgotten(QueuedStanza stanza) {
+        return !stanza.isFromLog()
+                && filter.hasForgotten(
+                        Objects.requireNonNullElse(stanza.originalSequenceId(), stanza.sequenceId()), stanza.number());
+    }
+
+    private void chargeFilter() {
+        if (filterExcess() > filterCharge && !budget.admits(filterExcess() - filterCharge, Priority.UNAUTHENTICATED)) {
+            filter.trim(SENDERS_UNDER_PRESSURE);
+        }
+        long excess = filterExcess();
+        if (excess != filterCharge) {
+            budget.acquire(excess - filterCharge);
+            filterCharge = excess;
+        }
+    }
+
+    /** A queue that was handed over uses its filter for another second, and is then dropped without a release. */
+    private long filterExcess() {
+        return isCleared ? 0 : Math.max(0, filter.footprint() - FILTER_ALLOWANCE_BYTES);
     }
 
     /**
@@ -124,6 +158,8 @@ final class OutboundQueue {
 
     /** Releases the queue's memory, and returns its stanzas. */
     List<QueuedStanza> clear() {
+        isCleared = true;
+        chargeFilter();
         presences.clear();
         return stanzas.drain();
     }
@@ -145,5 +181,6 @@ final class OutboundQueue {
         lastLogIndex = in.readLong();
         lastLogNumber = in.readInt();
         filter = DuplicateFilter.read(in);
+        chargeFilter();
     }
 }

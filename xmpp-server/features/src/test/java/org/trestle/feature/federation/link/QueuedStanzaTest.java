@@ -71,4 +71,20 @@ final class QueuedStanzaTest {
         List<QueuedStanza> stanzas = List.of(fromLog(5, 2), fromLog(6, 1));
         assertEquals(stanzas, QueuedStanza.inSequenceOrder(stanzas));
     }
+
+    @Test
+    void aLinksFilterIsChargedToTheBudgetAndKnowsWhatItHadToForget() {
+        ResourceBudget budget = new ResourceBudget(OutboundLinks.FEDERATION_QUEUES, 1 << 20, new SimpleMeterRegistry());
+        OutboundQueue queue = new OutboundQueue(budget.perPrincipal());
+        for (int sender = 0; sender < 5_000; sender++) {
+            queue.record(of("s" + sender, 1));
+            queue.record(of("s" + sender, 2));
+            assertTrue(budget.used() <= budget.limit() / 2);
+        }
+
+        assertTrue(budget.used() > 0);
+        assertTrue(queue.hasForgotten(of("s0", 1)));
+        queue.clear();
+        assertEquals(0, budget.used());
+    }
 }
