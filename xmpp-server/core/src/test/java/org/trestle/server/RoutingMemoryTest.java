@@ -90,7 +90,8 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         for (int i = 0; i < 200; i++) {
             sender.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of("call" + i + "@" + bridge.jid)));
         }
-        cluster.settle();
+        TestCluster.awaitCondition(
+                "each presence is delivered or refused", () -> bridge.inbox.size() + sender.inbox.size() >= 200);
         int delivered = bridge.drained();
         assertTrue(delivered < 100);
         assertEquals(200 - delivered, sender.drained());
