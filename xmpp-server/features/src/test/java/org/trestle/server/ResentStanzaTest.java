@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.connector.StanzaPosition;
@@ -328,5 +329,30 @@ final class ResentStanzaTest extends ArchiveFixture {
                 "the sender has the error",
                 () -> errorsOf(alice).stream()
                         .anyMatch(error -> error.content().xml().contains("too many were in flight")));
+    }
+
+    @Test
+    void aLostRequestDoesNotKeepADeliveredMessageUnconfirmed() throws Exception {
+        var confirm = cluster.node(1).answers.get("applied-range");
+        CompletableFuture<Void> lost = new CompletableFuture<>();
+        CompletableFuture<Void> answered = new CompletableFuture<>();
+        cluster.node(1)
+                .answers
+                .put(
+                        "applied-range",
+                        request -> lost.complete(null)
+                                ? new CompletableFuture<>()
+                                : confirm.apply(request).whenComplete((range, failure) -> answered.complete(null)));
+        alice.chat(bob.jid, "archived");
+        bob.expectMessage("archived");
+        cluster.settleAll();
+
+        cluster.timers.advance(Duration.ofMillis(600));
+        TestCluster.await(answered);
+        cluster.settleAll();
+        loseNode(1);
+        cluster.settleAll();
+
+        assertEquals(List.of(), cluster.node(0).tables.rows(OFFLINE, ""));
     }
 }

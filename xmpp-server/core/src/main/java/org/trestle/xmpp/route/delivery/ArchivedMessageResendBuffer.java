@@ -38,6 +38,7 @@ import org.trestle.xmpp.session.FailoverRouting;
 final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Listener, AutoCloseable {
     private static final String SUBJECT = "applied-range";
     private static final Duration CONFIRMATION_INTERVAL = Duration.ofMillis(50);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(400);
 
     /** Beyond this limit, only a message's addresses and ID are retained, so that its sender can get an error instead. */
     private static final long MAX_CONTENT_BYTES = 14 << 20;
@@ -143,7 +144,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     private void pollLater(NodeId node) {
         timers.after(
                 CONFIRMATION_INTERVAL,
-                () -> requestConfirmation(node, false).thenRun(() -> {
+                () -> poll(node).thenRun(() -> {
                     synchronized (lock) {
                         if (bySession.values().stream().anyMatch(session -> node.equals(session.node))) {
                             pollLater(node);
@@ -152,6 +153,17 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
                         }
                     }
                 }));
+    }
+
+    /** Completes with the answer, or when it is overdue. A request that was lost with its connection fails only much later. */
+    private CompletionStage<?> poll(NodeId node) {
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        Timers.Timer overdue = timers.after(POLL_TIMEOUT, () -> over.complete(null));
+        requestConfirmation(node, false).thenRun(() -> {
+            overdue.cancel();
+            over.complete(null);
+        });
+        return over;
     }
 
     /**
