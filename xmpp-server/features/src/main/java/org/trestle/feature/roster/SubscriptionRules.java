@@ -342,9 +342,7 @@ final class SubscriptionRules implements PresenceRules {
         }
         if (exists(account)) {
             Jid contact = from.bare();
-            AtomicBoolean wasSubscriber = new AtomicBoolean();
             CompletionStage<RosterUpdate> changed = rosters.changeLatest(account, (roster, none) -> {
-                wasSubscriber.set(roster.contact(contact).state().from());
                 Change token = useToken(presence, account);
                 SubscriptionTransitions.Received received = SubscriptionTransitions.received(
                         token == null ? roster : invited(roster, contact),
@@ -373,9 +371,10 @@ final class SubscriptionRules implements PresenceRules {
                     if (error != null) {
                         router.route(error, null);
                     }
-                    return gains(wasSubscriber.get(), draft, contact)
-                            ? changes.afterApproval(endpoint, account, contact)
-                            : DONE;
+                    // A subscriber that asks again has missed the approval, and may have ignored the presence too.
+                    boolean isApproved =
+                            draft.onward().stream().anyMatch(each -> each.type() == Presence.Type.SUBSCRIBED);
+                    return isApproved ? changes.afterApproval(endpoint, account, contact) : DONE;
                 });
             }
         }
