@@ -330,6 +330,11 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
+        public void repeatPresenceTo(String remoteDomain) {
+            router.repeatPresenceTo(remoteDomain);
+        }
+
+        @Override
         public DeliveryPaths paths() {
             return router.paths();
         }

@@ -164,4 +164,23 @@ final class ComponentDepartureTest extends PictureFixture {
         send(alice, JOIN);
         assertEquals(List.of("in the call"), List.copyOf(available(bridge).values()));
     }
+
+    @Test
+    void aResentJoinDoesNotUndoADepartureThatOnlyTheNewConnectionHasReceived() throws Exception {
+        Presence leave = Presence.of(Presence.Type.UNAVAILABLE, null, CALL);
+        String id = enabled(alice);
+        cluster.node(0).barriersBlocked = true;
+        send(alice, JOIN);
+        awaitAvailable(bridge, Map.of(alice.jid, "in the call"));
+        pass(1);
+        bridge.breakConnection();
+        bridge = cluster.node(1).component("cb1");
+        pass(3);
+        send(alice, leave);
+        awaitAvailable(bridge, Map.of());
+        loseNode(0);
+        alice = resumed(alice, 1, id, 0, 0);
+        alice.send(JOIN).send(leave).chat(CALL, "last");
+        bridge.expectMessage("last");
+    }
 }

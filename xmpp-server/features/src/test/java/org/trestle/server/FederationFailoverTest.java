@@ -88,6 +88,31 @@ final class FederationFailoverTest {
     }
 
     @Test
+    void subscribersLearnWhoHasLeftAndWhoLeavesLaterAfterTheLinkHasLostItsQueue() throws Exception {
+        try (Wire alice = a.available(0, "alice");
+                Wire carol = a.available(2, "carol");
+                Wire bob = b.available(2, "bob")) {
+            connectFirstNodes(bob);
+            subscribe(bob, alice, "alice");
+            subscribe(bob, carol, "carol");
+            a.crash(1);
+            a.lose(0);
+            a.cluster.declareLost(a.cluster.node(1));
+            bob.until("(?=.*from=.alice@a.test/r.[^>]*type=.unavailable)(?=.*from=.carol@a.test/r).*");
+            assertEquals(0, a.counted("taken-over"));
+            carol.abort();
+            bob.until("from=.carol@a.test/r.[^>]*type=.unavailable");
+        }
+    }
+
+    private static void subscribe(Wire bob, Wire publisher, String name) throws Exception {
+        bob.send("<presence type='subscribe' to='" + name + "@a.test'/>");
+        publisher.until("type=.subscribe.");
+        publisher.send("<presence type='subscribed' to='bob@b.test'/>");
+        bob.until("<presence from=." + name + "@a.test/r.");
+    }
+
+    @Test
     void theOwnerOfTheLinkIsStopped() throws Exception {
         expectAllChats(() -> await(a.servers.get(0).closeWithNode()));
         assertEquals(1, a.counted("taken-over"));

@@ -70,6 +70,26 @@ final class MissedContactChangesTest extends PictureFixture {
         assertEquals(1, received(alice, Presence.Type.SUBSCRIBE).size());
     }
 
+    @ParameterizedTest(name = "stays connected: {0}; on a new node: {1}")
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void aFormerContactThatOnlyTheLostNodeHadCachedIsShownAsGone(boolean staysConnected, boolean onNewNode)
+            throws Exception {
+        pass(61); // A node that has just started records every departure.
+        Group group = shareRosters();
+        loseNode(0);
+        TestCluster.await(new GroupStore(cluster.node(1)).removeMembers(group, List.of("bob@trestle.test")));
+        cluster.node(1).dropsFrames = frame -> true;
+        if (staysConnected) {
+            send(bob, presence(Presence.Type.UNAVAILABLE, null, "gone"));
+        } else {
+            bob.closeStream();
+        }
+        cluster.settleAll();
+        cluster.node(1).dropsFrames = frame -> false;
+        resumeAlice(onNewNode);
+        awaitAvailable(alice, Map.of());
+    }
+
     @Test
     void aNewNodeReportsADepartureFromBeforeItsStart() throws Exception {
         shareRosters();
@@ -191,7 +211,7 @@ final class MissedContactChangesTest extends PictureFixture {
         Peer desk = cluster.node(1).client("alice", "desk");
         status(desk, "desk");
         resumeAlice(false);
-        assertEquals(Map.of(alice.jid, "here"), available(desk));
+        awaitAvailable(desk, Map.of(alice.jid, "here"));
         assertEquals(Map.of(desk.jid, "desk"), available(alice));
     }
 
@@ -204,5 +224,15 @@ final class MissedContactChangesTest extends PictureFixture {
         send(bridge, Presence.of(Presence.Type.SUBSCRIBED, null, alice.jid.bare()));
         cluster.log().lag(cluster.node(2).self(), false);
         assertEquals(1, received(alice, Presence.Type.SUBSCRIBED).size());
+    }
+
+    @Test
+    void aSubscriberThatAsksAgainGetsThePresenceBehindTheApproval() throws Exception {
+        Peer bridge = cluster.node(2).component("cb1");
+        subscribe(bridge, bob);
+        awaitAvailable(bridge, Map.of(bob.jid, "here"));
+        bridge.send(Presence.of(Presence.Type.SUBSCRIBE, null, bob.jid.bare()));
+        bridge.expectPresence(Presence.Type.SUBSCRIBED, bob.jid.bare());
+        bridge.expectPresence(Presence.Type.AVAILABLE, bob.jid);
     }
 }

@@ -103,6 +103,11 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
         return shown;
     }
 
+    void awaitAvailable(Peer peer, Map<Jid, String> expected) throws Exception {
+        TestCluster.awaitCondition(
+                peer.jid + " shows " + expected.keySet(), () -> available(peer).equals(expected));
+    }
+
     static String statusOf(Presence presence) {
         Element status = presence.child("status", Namespaces.CLIENT);
         return status == null ? "" : status.text();

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
@@ -136,7 +137,8 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
-    void aPresenceThatIsResentLateIsFollowedByTheCurrentOne() throws Exception {
+    void aPresenceThatIsResentLateDoesNotReplaceTheCurrentOne() throws Exception {
+        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_CONNECTORS_AND_GRANTS);
         Peer device = device(bob, 2, "other", 0, false);
         String deviceId = enabled(device);
         String id = enabled(bob);
@@ -156,9 +158,8 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         watcher.drained();
 
         previous.lanes.get(0).execute(() -> previous.onReturned(cluster.node(2).id));
-        for (String priority : List.of("1", "2")) {
-            assertEquals(priority, watcher.expect().children().get(0).text());
-        }
+        cluster.settleAll();
+        assertEquals(0, watcher.drained());
         previous.releaseUnacknowledged();
     }
 

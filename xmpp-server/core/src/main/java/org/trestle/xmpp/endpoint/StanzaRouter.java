@@ -51,6 +51,9 @@ public interface StanzaRouter {
      */
     boolean routeWhenServing(Message message);
 
+    /** Sends the subscribers on another server the presence of this node's sessions again, and the recent departures. Thread-safe. */
+    default void repeatPresenceTo(String remoteDomain) {}
+
     /** Returns the operations that keep a sender's stanzas in order on their different paths. */
     DeliveryPaths paths();
 }

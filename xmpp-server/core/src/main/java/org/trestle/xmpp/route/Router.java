@@ -302,6 +302,11 @@ public final class Router implements StanzaRouter {
     }
 
     @Override
+    public void repeatPresenceTo(String remoteDomain) {
+        broadcaster.repeatTo(remoteDomain);
+    }
+
+    @Override
     public DeliveryPaths paths() {
         return paths;
     }

@@ -16,6 +16,9 @@ public interface PresenceBroadcasts {
      */
     boolean isEnabled();
 
+    /** Returns whether all members pass a broadcast to the account's other resources. Until they do, it is also routed to each. */
+    boolean reachesOwnResources();
+
     /** Returns whether an address belongs to a component, which need not be connected. */
     boolean isComponent(Jid address);
 

@@ -159,7 +159,7 @@ public final class SessionPresence {
             directed.add(to);
             session.replicateState();
         }
-        if (hasWithdrawnSinceMove && session.get(WITHDRAWN).lines().anyMatch(to.toString()::equals)) {
+        if (hasWithdrawnSinceMove && wasWithdrawnFrom(to)) {
             // A resent broadcast may have undone the first copy, so this one must not count as a duplicate.
             session.context().router().route(sent.withFrom(session.address()), session);
         } else {
@@ -254,14 +254,8 @@ public final class SessionPresence {
         if (!available && !wasAvailable && directed.isEmpty()) {
             return;
         }
-        for (Binding binding : sessions.available(jid)) {
-            FullJid resource = binding.resource().equals(jid.resource())
-                    ? jid
-                    : jid.bareJid().withResource(binding.resource());
-            session.context().router().route(sent.withTo(resource), session);
-            if (available && !wasAvailable && !resource.equals(jid)) {
-                session.context().router().route(Presence.of(Presence.Type.PROBE, jid, resource), null);
-            }
+        if (available) {
+            session.context().router().route(sent.withTo(jid), session);
         }
         if (available || wasAvailable) {
             broadcastToContacts(sent, !wasAvailable, mayBeRepeated);
@@ -291,18 +285,16 @@ public final class SessionPresence {
         }
     }
 
-    /**
-     * Exchanges presence with the account's other resources again, because the session's previous node may have failed before
-     * it had answered or sent a probe.
-     */
-    public void repeatAfterMove() {
+    /** Routes a broadcast to the account's other resources, whose nodes may run an earlier release. */
+    private void routeToOtherResources(Presence sent, boolean probes) {
         FullJid jid = session.address();
-        Presence current = last;
         for (Binding binding : sessions.available(jid)) {
-            if (current != null && !binding.resource().equals(jid.resource())) {
+            if (!binding.resource().equals(jid.resource())) {
                 FullJid resource = jid.bareJid().withResource(binding.resource());
-                session.context().router().route(current.withTo(resource), session);
-                session.context().router().route(Presence.of(Presence.Type.PROBE, jid, resource), null);
+                session.context().router().route(sent.withTo(resource), session);
+                if (probes) {
+                    session.context().router().route(Presence.of(Presence.Type.PROBE, jid, resource), null);
+                }
             }
         }
     }
@@ -312,6 +304,9 @@ public final class SessionPresence {
         boolean isEnabled = broadcasts.isEnabled();
         if (isEnabled) {
             broadcasts.broadcast(session, sent);
+        }
+        if (!broadcasts.reachesOwnResources()) {
+            routeToOtherResources(sent, initial && !isEnabled);
         }
         session.sessionContext().rules().broadcast(session, sent, initial || mayBeRepeated, !isEnabled);
         if (last == null) {
@@ -456,10 +451,7 @@ public final class SessionPresence {
         Jid from = probe.from();
         if (from != null && current != null && mayProbe(from)) {
             session.context().router().route(current.withTo(from), session);
-        } else if (from != null
-                && from.bare().equals(session.address().bareJid())
-                && session.get(LAST_TRANSITION) != 0) {
-            // The other resource may have received this session's earlier presence late.
+        } else if (from != null && probe.to() instanceof FullJid && mayHaveOutdatedPresence(from)) {
             session.context().router().route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), from), session);
         }
     }
@@ -468,6 +460,18 @@ public final class SessionPresence {
     @Nullable
     Presence last() {
         return last;
+    }
+
+    /** Returns whether an address that must see this session as unavailable may have received its earlier presence late. */
+    private boolean mayHaveOutdatedPresence(Jid watcher) {
+        return !directed.contains(watcher)
+                && !directed.contains(watcher.bare())
+                && !session.isSuperseded()
+                && (wasWithdrawnFrom(watcher) || (watcher.resource() == null && isSubscriber(watcher)));
+    }
+
+    private boolean wasWithdrawnFrom(Jid address) {
+        return session.get(WITHDRAWN).lines().anyMatch(address.toString()::equals);
     }
 
     private boolean mayProbe(Jid from) {

@@ -30,7 +30,13 @@ final class ComponentDepartures {
 
     private static final int ENTRY_BYTES = 300;
 
+    /** A presence that a connection on this node has received. */
+    private record Position(String connection, String sequenceId, int number, boolean isAvailable) {}
+
     private static final class Departure {
+        @Nullable
+        Position latest;
+
         String session = "";
 
         /** The log entry that has withdrawn the presence or ended the session, or 0 if this node has not applied it yet. */
@@ -114,6 +120,28 @@ final class ComponentDepartures {
             }
             departure.isDelivered = true;
             return !departure.deliveredOn.equals(connection);
+        }
+    }
+
+    /**
+     * Records the position of a session's presence. Returns false if it would undo a later one that the connection has received. That
+     * happens when the session resends both, and only the later one is a duplicate on this connection.
+     */
+    boolean recordOrder(Jid from, boolean isAvailable, Envelope presence, String connection) {
+        synchronized (recent) {
+            Departure departure = isAvailable ? find(from, presence.recipient()) : renew(from, presence.recipient());
+            if (departure == null || presence.sequenceNumber() == 0) {
+                return true;
+            }
+            Position latest = departure.latest;
+            if (latest != null
+                    && latest.connection.equals(connection)
+                    && latest.sequenceId.equals(presence.session())
+                    && presence.sequenceNumber() - latest.number < 0) {
+                return latest.isAvailable == isAvailable;
+            }
+            departure.latest = new Position(connection, presence.session(), presence.sequenceNumber(), isAvailable);
+            return true;
         }
     }
 

@@ -62,6 +62,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         /** Returns whether this node has the available presence of a session. */
         boolean isCached(Binding sender);
 
+        /** Returns whether a session must not get the routed copy of a broadcast, because it follows the cache instead. */
+        boolean supersedes(FullJid from, Presence copy, ClientSession recipient);
+
         /** Sends a session a contact's presence if it differs from the routed one. Runs on the session's event loop. */
         void correct(FullJid contact, Presence routed, ClientSession recipient);
     }
@@ -166,6 +169,12 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 && recipient instanceof ClientSession session
                 && broadcasts().announcesEndOf(sender, session)
                 && broadcasts().isCached(sender);
+    }
+
+    /** Tracks a sender whose presence a session gets from the cache. Runs on the session's event loop. */
+    public void remember(PresenceSenderIdentity from, ClientSession session) {
+        trackDelivered(from, watcher(session, session.address()));
+        session.management().replication().presenceReceived(true, from.jid(), from.session());
     }
 
     /** Forgets a sender whose unavailable presence a session gets because of its subscription. Runs on its event loop. */
@@ -276,14 +285,34 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     /**
-     * Returns whether a stanza is the departure of an address that this node knows as available. Its sequence number must not be
-     * recorded: if this node lags behind the log, it will send the same departure itself.
+     * Returns whether a stanza is presence that must not be delivered, such as the departure of an address that this node knows as available.
+     * Its sequence number must not be recorded: if this node lags behind the log, it will send the same departure itself.
      */
     boolean isPrematureOrObsolete(Envelope envelope, Endpoint endpoint) {
-        Jid from = envelope.stanza().from();
-        return ComponentDepartures.isDeparture(envelope)
-                && from != null
-                && isAvailableAgain(from, watcher(endpoint, envelope.recipient()));
+        if (!(envelope.stanza() instanceof Presence presence && presence.from() instanceof FullJid from)
+                || !(presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)) {
+            return false;
+        }
+        if (ComponentDepartures.isDeparture(envelope)) {
+            return isAvailableAgain(from, watcher(endpoint, envelope.recipient()));
+        }
+        if (senderOf(from, envelope).session().isEmpty()) {
+            return false;
+        }
+        if (!(endpoint instanceof ClientSession session)) {
+            return !departures.recordOrder(from, presence.type() == Presence.Type.AVAILABLE, envelope, endpoint.id());
+        }
+        return isCopyOfBroadcast(envelope, session)
+                && !from.equals(session.address())
+                && !(presence.type() == Presence.Type.UNAVAILABLE
+                        && (session.isRestoring() || !session.isOpen() || isTracked(presence, envelope, session)))
+                && broadcasts().supersedes(from, presence, session);
+    }
+
+    /** In a cluster, the presence that a session has directed at a recipient has a sequence number. */
+    private static boolean isCopyOfBroadcast(Envelope envelope, ClientSession recipient) {
+        return envelope.sequenceNumber() == 0
+                && recipient.context().replication().supportsFailover();
     }
 
     private boolean untrack(PresenceSenderIdentity sender, Jid to, Endpoint endpoint) {
@@ -299,7 +328,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
 
     /**
      * Sends a session the current presence of a sender after a routed one that a later broadcast may have overtaken. Presence that a live
-     * session has directed at the recipient stays in effect; in a cluster, it has a sequence number. Runs on the session's event loop.
+     * session has directed at the recipient stays in effect. Runs on the session's event loop.
      */
     void correctIfOvertaken(Presence routed, Envelope envelope, ClientSession session) {
         boolean isAvailable = routed.type() == Presence.Type.AVAILABLE;
@@ -308,16 +337,11 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 || !(isAvailable || routed.type() == Presence.Type.UNAVAILABLE)) {
             return;
         }
-        boolean isCopyOfBroadcast = envelope.sequenceNumber() == 0
-                && session.context().replication().supportsFailover();
-        if (from.bareJid().equals(session.address().bareJid())) {
-            if (isCopyOfBroadcast && envelope.hops() > 1) {
-                probeSuccessor(from, session.address());
-            }
-        } else if (isAvailable
+        boolean isCopyOfBroadcast = isCopyOfBroadcast(envelope, session);
+        if (isAvailable
                 ? (isCopyOfBroadcast && routed.to() instanceof BareJid)
                 : (isCopyOfBroadcast || !exists(senderOf(from, envelope)))) {
-            broadcasts().correct(from, routed, session);
+            session.lifecycle().whenRestored(() -> broadcasts().correct(from, routed, session));
         }
     }
 

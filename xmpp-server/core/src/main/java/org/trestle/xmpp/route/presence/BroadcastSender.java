@@ -39,8 +39,9 @@ final class BroadcastSender {
         this.ownNode = ownNode;
     }
 
+    /** The previous node of a session may have announced it without replicating that fact. */
     static boolean mayBeCached(ClientSession session) {
-        return session.get(ANNOUNCED);
+        return session.get(ANNOUNCED) || session.hasMigrated();
     }
 
     void send(ClientSession session, Frame.Broadcast broadcast) {

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -29,12 +29,13 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /** Sends a session the cached presence that it may see. A method with a session runs on that session's event loop. */
 final class CachedPresenceWriter implements PresenceWatcher.Host {
-    private final ClusterSessionDirectory directory;
+    private final Cluster cluster;
     private final PresenceCache cache;
     private final LongSupplier sequence;
     private final PresenceFanOut watchers;
     private final PresenceCacheRepairer repairer;
     private final PresenceRules subscriptions;
+    private final PresenceAudience audience;
     private final BiPredicate<Jid, Jid> blocks;
     private final PresenceTracker tracker;
     private final RouteMeters meters;
@@ -42,22 +43,23 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
 
     /** @param sequence returns the sequence number of the latest change that has been passed to the watchers */
     CachedPresenceWriter(
-            ClusterSessionDirectory directory,
+            Cluster cluster,
             PresenceCache cache,
             LongSupplier sequence,
             PresenceFanOut watchers,
             PresenceCacheRepairer repairer,
-            PresenceRules subscriptions,
+            PresenceAudience audience,
             BiPredicate<Jid, Jid> blocks,
             PresenceTracker tracker,
             RouteMeters meters,
             Consumer<Envelope> router) {
-        this.directory = directory;
+        this.cluster = cluster;
         this.cache = cache;
         this.sequence = sequence;
         this.watchers = watchers;
         this.repairer = repairer;
-        this.subscriptions = subscriptions;
+        this.subscriptions = audience.subscriptions();
+        this.audience = audience;
         this.blocks = blocks;
         this.tracker = tracker;
         this.meters = meters;
@@ -76,19 +78,19 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
 
     @Override
     public List<BareJid> publishers(BareJid account) {
-        return subscriptions.localPublishers(account);
+        return audience.publishers(account);
     }
 
     @Override
     public boolean isSubscriber(BareJid account, BareJid watcher) {
-        return subscriptions.isSubscriber(account, watcher);
+        return audience.isSubscriber(account, watcher);
     }
 
     @Override
     public void send(ClientSession session, PresenceChange change, boolean isLive) {
         FullJid from = change.jid();
         FullJid recipient = session.address();
-        if (blocks.test(recipient, from) || blocks.test(from, recipient)) {
+        if (from.equals(recipient) || blocks.test(recipient, from) || blocks.test(from, recipient)) {
             return;
         }
         Presence presence = change.presence();
@@ -101,12 +103,18 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
             session.pacedOutput().charge(change.footprint());
             return;
         }
+        boolean isOwnAccount = from.bareJid().equals(recipient.bareJid());
+        if (isOwnAccount && change.isAvailable() && cluster.level() < Cluster.LEVEL_READ_CONDITIONS) {
+            // The session may move to a node of release 1.1, which does not derive the end of another resource.
+            tracker.remember(new PresenceSenderIdentity(from, change.session()), session);
+        }
         meters.count(RouteOutcome.DELIVERED);
         if (change.kind() == Kind.ENDED) {
             meters.announced();
         }
         session.pacedOutput()
-                .send(presence.withTo(isLive && change.kind() != Kind.ENDED ? recipient.bareJid() : recipient));
+                .send(presence.withTo(
+                        isLive && !isOwnAccount && change.kind() != Kind.ENDED ? recipient.bareJid() : recipient));
     }
 
     void contactAdded(ClientSession session, BareJid contact) {
@@ -119,14 +127,14 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
 
     void contactRemoved(ClientSession session, BareJid contact) {
         PresenceWatcher watcher = watchers.of(session);
-        if (watcher == null) {
+        if (watcher == null || contact.equals(session.address().bareJid())) {
             return;
         }
         watcher.contactRemoved();
         // The client may lack a departure, and this node the presence that the client has from another one.
         Map<FullJid, String> sessions = new LinkedHashMap<>();
         cache.of(contact).forEach(each -> sessions.put(each.jid(), each.session()));
-        directory.bindings(contact.toString()).stream()
+        cluster.directory().bindings(contact.toString()).stream()
                 .filter(SessionAvailabilityCodec::isAvailable)
                 .forEach(each -> sessions.put(contact.withResource(each.resource()), each.session()));
         sessions.forEach((jid, id) -> sendEnd(session, jid, id));
@@ -136,7 +144,8 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
         FullJid self = session.address();
         for (BareJid contact : watchers.of(session) == null ? List.<BareJid>of() : publishers(self.bareJid())) {
             for (PresenceChange each : cache.of(contact)) {
-                if (!isAffected.test(each.jid())
+                if (contact.equals(self.bareJid())
+                        || !isAffected.test(each.jid())
                         || blocks.test(each.jid(), self)
                         || !isSubscriber(contact, self.bareJid())) {
                     continue;

@@ -36,7 +36,7 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * subscribers that it serves, and answers their probes from the cache. The removal of a session from the directory is its
  * unavailable presence, because its own node may have failed. Thread-safe.
  *
- * <p>A session that moves here gets the changes of the time before its move again.
+ * <p>Every node caches each departure that anybody may need, whether or not it had that session's presence. A session that moves here gets the changes of the time before its move again.
  */
 public final class PresenceBroadcaster
         implements PresenceBroadcasts, PresenceTracker.Broadcasts, ClusterSessionDirectory.Listener, AutoCloseable {
@@ -57,6 +57,7 @@ public final class PresenceBroadcaster
     private final RoutingFrameSender link;
     private final PresenceRules subscriptions;
     private final PresenceTracker tracker;
+    private final PresenceAudience audience;
     private final PresenceCache cache;
     private final BroadcastSender sender;
     private final PresenceFanOut watchers;
@@ -70,8 +71,7 @@ public final class PresenceBroadcaster
 
     private final Map<String, Move> moves = new HashMap<>();
 
-    /** The sessions that have recently become unavailable in the directory, with the tick at which they did. */
-    private final Map<String, Long> withdrawn = new HashMap<>();
+    private final RemotePresenceRepeater remote;
 
     private long flushedDepartures;
 
@@ -97,12 +97,14 @@ public final class PresenceBroadcaster
         this.link = link;
         this.subscriptions = subscriptions;
         this.tracker = tracker;
+        this.audience = new PresenceAudience(subscriptions, directory);
         this.cache = new PresenceCache(tracker.budget());
         this.sender = new BroadcastSender(dependencies, link, this::receive);
         this.watchers = new PresenceFanOut(cache, dependencies.delivery().fromLog());
         this.repairer = new PresenceCacheRepairer(cluster, cache, sender, (jid, session) -> end(jid, session, false));
         this.writer = new CachedPresenceWriter(
-                directory, cache, this::sequence, watchers, repairer, subscriptions, blocks, tracker, meters, router);
+                cluster, cache, this::sequence, watchers, repairer, audience, blocks, tracker, meters, router);
+        this.remote = new RemotePresenceRepeater(cache, watchers, audience, blocks, router);
         this.earlierChanges = new EarlierChangesQuery(cluster, dependencies.timers(), this::recentChanges);
         this.registrations = List.of(directory.listen(this), cluster.onServing(repairer::onServingChanged));
     }
@@ -117,13 +119,17 @@ public final class PresenceBroadcaster
         return cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS;
     }
 
+    @Override
+    public boolean reachesOwnResources() {
+        return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
+    }
+
     // The following methods send the presence of this node's sessions.
 
     @Override
     public void broadcast(ClientSession session, Presence presence) {
-        List<BareJid> subscribers =
-                subscriptions.localSubscribers(session.address().bareJid());
-        if (!subscribers.isEmpty() || BroadcastSender.mayBeCached(session)) {
+        List<BareJid> subscribers = audience.subscribers(session.address().bareJid());
+        if (audience.isVisible(session.address(), subscribers) || BroadcastSender.mayBeCached(session)) {
             Frame.Broadcast broadcast = new Frame.Broadcast(session.id(), false, presence);
             sender.send(session, broadcast);
             accept(session.address(), broadcast, subscribers);
@@ -135,12 +141,19 @@ public final class PresenceBroadcaster
         sender.repeat(node, sessionId);
     }
 
+    /** See {@link RemotePresenceRepeater}. */
+    public void repeatTo(String remoteDomain) {
+        synchronized (lock) {
+            remote.request(remoteDomain);
+        }
+    }
+
     // The following methods record the changes of presence, and pass them to the watchers.
 
     /** Handles the broadcast of a session on any node. */
     public void receive(NodeId node, Frame.Broadcast broadcast) {
         FullJid jid = (FullJid) Objects.requireNonNull(broadcast.presence().from());
-        accept(jid, broadcast, subscriptions.localSubscribers(jid.bareJid()));
+        accept(jid, broadcast, audience.subscribers(jid.bareJid()));
         repairer.checkOrigin(jid, broadcast.session(), node);
     }
 
@@ -154,7 +167,7 @@ public final class PresenceBroadcaster
             boolean isSameSession = known != null && known.session().equals(broadcast.session());
             boolean isKnown = kind == Kind.AVAILABLE
                     ? known != null && isSameSession && presence.equals(known.presence())
-                    : known == null ? !withdrawn.containsKey(broadcast.session()) : !known.isAvailable();
+                    : known == null || !known.isAvailable();
             if ((known != null && isSameSession && known.kind() == Kind.ENDED) || (broadcast.isRepeated() && isKnown)) {
                 return;
             }
@@ -169,23 +182,37 @@ public final class PresenceBroadcaster
         if (isEnabled()
                 && SessionAvailabilityCodec.isAvailable(before)
                 && !SessionAvailabilityCodec.isAvailable(after)) {
-            synchronized (lock) {
-                // The session's node may fail before it broadcasts that, and the session's end would then go unnoticed.
-                withdrawn.put(after.session(), ticks);
-            }
+            withdraw(BareJid.of(after.account()).withResource(after.resource()), after.session());
         }
+    }
+
+    /** Records that a session which this node has not cached is no longer available. Its own broadcast may never come here. */
+    private void withdraw(FullJid jid, String session) {
+        List<BareJid> subscribers = audience.subscribers(jid.bareJid());
+        boolean mayBeShown = audience.mayBeShown(jid, subscribers);
+        Runnable ownDeliveries;
+        synchronized (lock) {
+            PresenceChange known = cache.of(jid);
+            boolean getsBroadcasts = known != null
+                    && (known.isAvailable()
+                            || (known.footprint() > 0 && known.session().equals(session)));
+            if (getsBroadcasts || !(mayBeShown || isYoung())) {
+                return;
+            }
+            ownDeliveries =
+                    watchers.distribute(cache.record(jid, session, Kind.UNAVAILABLE, null, currentLoop()), subscribers);
+        }
+        ownDeliveries.run();
     }
 
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         repairer.cancelRequest(binding.session());
-        boolean wasAvailable = SessionAvailabilityCodec.isAvailable(binding);
         synchronized (lock) {
             moves.remove(binding.session());
-            wasAvailable |= withdrawn.remove(binding.session()) != null;
         }
         if (isEnabled() && Jid.parse(binding.account() + '/' + binding.resource()) instanceof FullJid jid) {
-            end(jid, binding.session(), wasAvailable);
+            end(jid, binding.session(), SessionAvailabilityCodec.isAvailable(binding));
         }
     }
 
@@ -194,15 +221,14 @@ public final class PresenceBroadcaster
         if (!wasAvailable && cache.of(jid) == null) {
             return;
         }
-        List<BareJid> subscribers = subscriptions.localSubscribers(jid.bareJid());
+        List<BareJid> subscribers = audience.subscribers(jid.bareJid());
+        boolean mayBeShown = audience.mayBeShown(jid, subscribers);
         Runnable ownDeliveries;
         synchronized (lock) {
             PresenceChange known = cache.of(jid);
             boolean hasEnded = (known != null && known.isAvailable())
                     ? known.session().equals(session)
-                    : (wasAvailable
-                            && (!subscribers.isEmpty() || isYoung())
-                            && (known == null || !known.session().equals(session)));
+                    : (wasAvailable && (mayBeShown || isYoung()));
             if (!hasEnded) {
                 return;
             }
@@ -223,7 +249,7 @@ public final class PresenceBroadcaster
                 && SessionAvailabilityCodec.isAvailable(sender)
                 && watchers.of(recipient) != null
                 && Jid.parse(sender.account()) instanceof BareJid account
-                && writer.isSubscriber(account, recipient.address().bareJid());
+                && audience.isSubscriber(account, recipient.address().bareJid());
     }
 
     // The following methods start and end the watchers.
@@ -247,8 +273,11 @@ public final class PresenceBroadcaster
         if (session.isClosed() || session.isSuperseded()) {
             return;
         }
-        session.presenceState().repeatAfterMove();
         Presence current = session.presence();
+        if (current != null && audience.hasOtherResource(session.address())) {
+            // That resource may have asked in vain, and would otherwise wait for its next request.
+            cluster.status().servers().forEach(node -> sender.repeat(node.id(), session.id()));
+        }
         for (Jid subscriber : subscriptions.otherSubscribers(session.address().bareJid())) {
             // A component that has lost the same node may have probed in vain.
             if (current != null && subscriber.local() == null && isComponent(subscriber)) {
@@ -257,6 +286,7 @@ public final class PresenceBroadcaster
         }
         int knownTicks;
         synchronized (lock) {
+            remote.onMovedHere(session);
             if (!isYoung()) {
                 return;
             }
@@ -349,6 +379,34 @@ public final class PresenceBroadcaster
     }
 
     @Override
+    public boolean supersedes(FullJid from, Presence copy, ClientSession recipient) {
+        if (!isEnabled()) {
+            return false;
+        }
+        BareJid account = recipient.address().bareJid();
+        boolean isAvailable = copy.type() == Presence.Type.AVAILABLE;
+        boolean isWatching = watchers.of(recipient) != null;
+        if (!from.bareJid().equals(account)) {
+            // Below feature level 8, a session routes its presence to a new subscriber.
+            return !reachesOwnResources()
+                    && isAvailable
+                    && copy.to() instanceof BareJid
+                    && !(isWatching && audience.isSubscriber(from.bareJid(), account));
+        }
+        if (!isAvailable || !isWatching) {
+            return true;
+        }
+        PresenceChange cached = cache.of(from);
+        if (cached == null || !cached.isAvailable()) {
+            repairer.confirm(from); // Release 1.1 broadcasts a session without contacts only on request.
+            return true;
+        }
+        // The answer to a probe passes.
+        return cached.presence() != null
+                && !(reachesOwnResources() && copy.withTo(null).equals(cached.presence()));
+    }
+
+    @Override
     public void correct(FullJid contact, Presence routed, ClientSession recipient) {
         writer.correct(contact, routed, recipient);
     }
@@ -373,7 +431,7 @@ public final class PresenceBroadcaster
             cache.tick();
             ticks++;
             moves.values().removeIf(move -> ticks - move.tick > 2 * REPLAY_TICKS);
-            withdrawn.values().removeIf(tick -> ticks - tick > PresenceCache.RETENTION_TICKS);
+            remote.tick(task -> link.loop().execute(task));
             expireDepartures();
         }
         repairer.tick();

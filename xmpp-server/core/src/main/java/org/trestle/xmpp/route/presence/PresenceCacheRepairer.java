@@ -61,6 +61,11 @@ final class PresenceCacheRepairer {
         }
     }
 
+    /** Asks the session of an address for its presence, once this node has caught up with the log. */
+    void confirm(FullJid jid) {
+        unverified.add(jid);
+    }
+
     void cancelRequest(String session) {
         requested.remove(session);
     }
@@ -82,7 +87,9 @@ final class PresenceCacheRepairer {
 
     void requestMissing(BareJid account, ClientSession recipient) {
         for (Binding binding : directory.bindings(account.toString())) {
-            if (SessionAvailabilityCodec.isAvailable(binding) && !isCached(account, binding)) {
+            if (SessionAvailabilityCodec.isAvailable(binding)
+                    && !binding.session().equals(recipient.id())
+                    && !isCached(account, binding)) {
                 request(account.withResource(binding.resource()), binding);
             }
         }

@@ -14,7 +14,7 @@ import org.trestle.xmpp.session.PacedOutput;
 import org.trestle.xmpp.session.SessionAttribute;
 
 /**
- * Keeps one available session up to date with the presence of its local contacts. While the client keeps up, it gets each
+ * Keeps one available session up to date with the presence of its local contacts and its account's other resources. While the client keeps up, it gets each
  * change at once. Otherwise the watcher only remembers how far the client has come, and later makes a pass over its contacts
  * to send what has changed since. Confined to the session's event loop.
  */
@@ -173,6 +173,10 @@ final class PresenceWatcher implements PacedOutput.Source {
     private void visit(BareJid contact) {
         if (resetsContacts && checksForMissing) {
             session.pacedOutput().send(Presence.of(Presence.Type.UNAVAILABLE, contact, session.address()));
+            Presence own = session.presence();
+            if (own != null && contact.equals(account())) {
+                session.pacedOutput().send(own.withTo(session.address()));
+            }
             sentEarly = Map.of();
         }
         for (PresenceChange change : cache.of(contact)) {

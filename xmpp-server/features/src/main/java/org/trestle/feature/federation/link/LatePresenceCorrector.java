@@ -1,13 +1,13 @@
 package org.trestle.feature.federation.link;
 
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import org.trestle.base.budget.BoundedMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
@@ -15,17 +15,11 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * session has long replaced from its next node, and only the stanzas of one sequence have an order. Confined to the event loop.
  */
 final class LatePresenceCorrector {
-    private static final int MAX_WITHDRAWALS = 256;
-
-    private record Pair(FullJid from, BareJid to) {}
-
-    private record Withdrawal(String session, String sequenceId) {}
-
     private final OutboundLinkDependencies services;
     private final RemotePresenceRecipients recipients;
 
-    /** The latest unavailable presence of sessions that have stayed connected. */
-    private final Map<Pair, Withdrawal> withdrawals = BoundedMap.lru(MAX_WITHDRAWALS);
+    /** The sessions that were not available when their available presence arrived during the last second. */
+    private final Set<FullJid> suspects = new HashSet<>(0);
 
     LatePresenceCorrector(OutboundLinkDependencies services, RemotePresenceRecipients recipients) {
         this.services = services;
@@ -37,44 +31,49 @@ final class LatePresenceCorrector {
         if (!stanza.isFromLog()
                 && stanza.stanza() instanceof Presence presence
                 && (presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)
-                && presence.from() instanceof FullJid from
-                && presence.to() instanceof BareJid to) {
-            check(new Pair(from, to), presence.type() == Presence.Type.AVAILABLE, stanza);
+                && presence.from() instanceof FullJid from) {
+            if (presence.type() == Presence.Type.AVAILABLE && !isAvailable(from)) {
+                suspects.add(from);
+            }
+            if (presence.to() instanceof BareJid to
+                    && (stanza.originalSequenceId() != null
+                            || recipients.hasOtherSequence(from, to, stanza.sequenceId()))) {
+                services.cluster
+                        .tables()
+                        .barrier()
+                        .whenComplete((done, failure) -> services.federation.execute(() -> probeIfAvailable(from, to)));
+            }
         }
     }
 
-    private void check(Pair pair, boolean isAvailable, QueuedStanza stanza) {
-        Binding sender = binding(pair);
-        Withdrawal earlier = isAvailable || sender == null
-                ? withdrawals.remove(pair)
-                : withdrawals.put(pair, new Withdrawal(sender.session(), stanza.sequenceId()));
-        boolean followsWithdrawal = isAvailable
-                && earlier != null
-                && sender != null
-                && earlier.session.equals(sender.session())
-                && !earlier.sequenceId.equals(stanza.sequenceId());
-        if (followsWithdrawal
-                || stanza.originalSequenceId() != null
-                || recipients.hasOtherSequence(pair.from, pair.to, stanza.sequenceId())) {
-            services.cluster
-                    .tables()
-                    .barrier()
-                    .whenComplete(
-                            (done, failure) -> services.federation.execute(() -> correct(pair, followsWithdrawal)));
+    private void probeIfAvailable(FullJid from, Jid to) {
+        if (isAvailable(from)) {
+            probe(from, to);
         }
     }
 
-    private void correct(Pair pair, boolean hadWithdrawn) {
-        Binding sender = binding(pair);
-        StanzaRouter router = services.federation.endpoints().router();
-        if (sender != null && SessionAvailabilityCodec.isAvailable(sender)) {
-            router.route(Presence.of(Presence.Type.PROBE, pair.to, pair.from), null);
-        } else if (hadWithdrawn) {
-            router.route(Presence.of(Presence.Type.UNAVAILABLE, pair.from, pair.to), null);
+    private boolean isAvailable(FullJid session) {
+        Binding binding = services.cluster.directory().binding(session.bareJid().toString(), session.resource());
+        return binding != null && SessionAvailabilityCodec.isAvailable(binding);
+    }
+
+    /** Called about once a second. */
+    void tick() {
+        List.copyOf(suspects).forEach(this::checkIfUnavailable);
+        suspects.clear();
+    }
+
+    /**
+     * Questions the presence that the other server has of a session that is not available. Only the session knows whether it upholds that as
+     * directed presence; otherwise it answers with unavailable presence. The caller repeats this, so nothing has to be remembered.
+     */
+    void checkIfUnavailable(FullJid session) {
+        if (services.federation.isAccountDomain().test(session.domain()) && !isAvailable(session)) {
+            recipients.recipientsOf(session).forEach(to -> probe(session, to));
         }
     }
 
-    private @Nullable Binding binding(Pair pair) {
-        return services.cluster.directory().binding(pair.from.bareJid().toString(), pair.from.resource());
+    private void probe(FullJid session, Jid recipient) {
+        services.federation.endpoints().router().route(Presence.of(Presence.Type.PROBE, recipient, session), null);
     }
 }

@@ -120,12 +120,14 @@ final class LinkSender {
     /**
      * Sends unavailable presence on behalf of local sessions that have ended without this link noticing. That happens
      * if a session ended while another node owned the link, or if its available presence reached this node only after
-     * it had ended.
+     * it had ended. The same holds for a session that has become unavailable.
      */
     void checkSessions() {
         for (FullJid sender : queue.presences().senders()) {
             if (services.cluster.directory().binding(sender.bareJid().toString(), sender.resource()) == null) {
                 sessionEnded(sender);
+            } else {
+                latePresence.checkIfUnavailable(sender);
             }
         }
     }
@@ -398,6 +400,7 @@ final class LinkSender {
      */
     void tick(long now) {
         replicator.tick();
+        latePresence.tick();
         progress.tick(isConnected(), now);
         long timeout = services.queueTimeoutNanos();
         if (session != null && writer != null) {

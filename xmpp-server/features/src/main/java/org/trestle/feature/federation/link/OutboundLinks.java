@@ -96,6 +96,7 @@ public final class OutboundLinks implements FederationGateway {
     private final S2sSessionDependencies federation;
     private final Map<DomainPair, DomainLink> links = new HashMap<>();
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
+    private final LostQueueDetector lostQueues = new LostQueueDetector(this::onQueueLost);
     private final BudgetShares linkShares;
     private volatile int size;
     private boolean closed;
@@ -134,13 +135,16 @@ public final class OutboundLinks implements FederationGateway {
                 },
                 federation.loop());
         subscriptions.add(cluster.standbys().onStandbyChange(standby -> execute(this::updateStandbys)));
-        subscriptions.add(
-                services.owners.follow((pair, owner) -> execute(() -> link(pair).ownerChanged(owner))));
+        subscriptions.add(services.owners.follow((pair, owner) -> execute(() -> {
+            lostQueues.ownerChanged(pair, owner);
+            link(pair).ownerChanged(owner);
+        })));
         subscriptions.add(cluster.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void nodeLost(NodeId node) {
                 execute(() -> {
                     updateStandbys();
+                    lostQueues.nodeLost(node);
                     List.copyOf(links.values()).forEach(link -> link.nodeLost(node));
                 });
             }
@@ -152,6 +156,12 @@ public final class OutboundLinks implements FederationGateway {
                 }
             }
         }));
+    }
+
+    private void onQueueLost(DomainPair pair) {
+        if (federation.isAccountDomain().test(pair.local()) && isAllowed(pair)) {
+            federation.endpoints().router().repeatPresenceTo(pair.remote());
+        }
     }
 
     private void updateStandbys() {
@@ -419,7 +429,11 @@ public final class OutboundLinks implements FederationGateway {
     /** Applies the timeouts, and moves the links away while the node is draining. Called about once a second. */
     public void tick(boolean draining) {
         updateStandbys();
-        if (links.isEmpty() || !services.cluster.serving()) {
+        if (!services.cluster.serving()) {
+            return;
+        }
+        lostQueues.tick();
+        if (links.isEmpty()) {
             return;
         }
         long now = federation.nanos();

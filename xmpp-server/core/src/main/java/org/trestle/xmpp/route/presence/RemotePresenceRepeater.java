@@ -1,0 +1,102 @@
+package org.trestle.xmpp.route.presence;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
+
+/**
+ * Brings another server up to date after its link has lost the queue, and with it the record of who has whose presence. The recipients follow from
+ * the rosters. Each node repeats the presence of its own sessions, and all departures that it has cached. The caller serializes all calls.
+ */
+final class RemotePresenceRepeater {
+    /** Within this time, each session of a failed node has continued on another one, or has ended. */
+    private static final int FAILOVER_TICKS = 60;
+
+    private final PresenceCache cache;
+    private final PresenceFanOut watchers;
+    private final PresenceAudience audience;
+    private final BiPredicate<Jid, Jid> blocks;
+    private final Consumer<Envelope> router;
+    private final Set<String> requested = new HashSet<>();
+
+    /** The domains that are being repaired, with the remaining ticks. */
+    private final Map<String, Integer> repairing = new HashMap<>();
+
+    private long repeatedUpTo;
+
+    RemotePresenceRepeater(
+            PresenceCache cache,
+            PresenceFanOut watchers,
+            PresenceAudience audience,
+            BiPredicate<Jid, Jid> blocks,
+            Consumer<Envelope> router) {
+        this.cache = cache;
+        this.watchers = watchers;
+        this.audience = audience;
+        this.blocks = blocks;
+        this.router = router;
+    }
+
+    void request(String domain) {
+        requested.add(domain);
+    }
+
+    void onMovedHere(ClientSession session) {
+        if (!repairing.isEmpty()) {
+            repeatPresence(session, Set.copyOf(repairing.keySet()));
+        }
+    }
+
+    /** Called about once a second while this node serves. {@code loop} routes the departures. */
+    void tick(Executor loop) {
+        if (!requested.isEmpty()) {
+            Set<String> domains = Set.copyOf(requested);
+            requested.clear();
+            domains.forEach(domain -> repairing.put(domain, FAILOVER_TICKS));
+            watchers.all().forEach(watcher -> repeatPresence(watcher.session(), domains));
+            repeatedUpTo = 0;
+        }
+        if (!repairing.isEmpty()) {
+            Set<String> domains = Set.copyOf(repairing.keySet());
+            cache.departures(repeatedUpTo, cache.sequence())
+                    .forEach(each -> loop.execute(() -> repeatDeparture(each, domains)));
+            repeatedUpTo = cache.sequence();
+            repairing.replaceAll((domain, ticks) -> ticks - 1);
+            repairing.values().removeIf(ticks -> ticks == 0);
+        }
+    }
+
+    private void repeatPresence(ClientSession session, Set<String> domains) {
+        FullJid jid = session.address();
+        session.runLater(() -> subscribers(jid, domains)
+                .forEach(each -> session.handleProbe(Presence.of(Presence.Type.PROBE, each, jid), null)));
+    }
+
+    private void repeatDeparture(PresenceChange departure, Set<String> domains) {
+        FullJid jid = departure.jid();
+        Binding now = audience.directory().binding(jid.bareJid().toString(), jid.resource());
+        if (now == null || !SessionAvailabilityCodec.isAvailable(now)) {
+            Presence unavailable =
+                    Objects.requireNonNullElse(departure.presence(), Presence.of(Presence.Type.UNAVAILABLE, jid, null));
+            subscribers(jid, domains).forEach(each -> router.accept(new Envelope(unavailable.withTo(each), null, 0)));
+        }
+    }
+
+    private Stream<Jid> subscribers(FullJid jid, Set<String> domains) {
+        return audience.subscriptions().otherSubscribers(jid.bareJid()).stream()
+                .filter(each -> domains.contains(each.domain()) && !blocks.test(jid, each));
+    }
+}

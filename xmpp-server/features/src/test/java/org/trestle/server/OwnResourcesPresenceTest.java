@@ -1,0 +1,77 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.protocol.stanza.Presence;
+
+/** The devices of one account end with each other's current presence, at both of the newest feature levels. */
+final class OwnResourcesPresenceTest extends PictureFixture {
+    private Peer desk;
+
+    private void connectDesk(int level) throws Exception {
+        cluster.nodes.forEach(node -> node.maxLevel = level);
+        desk = cluster.node(1).client("alice", "desk");
+        status(alice, "first");
+    }
+
+    /** Routes a copy of the first broadcast, as a node does that returns from an outage. */
+    private void routeLateCopy() throws Exception {
+        Presence late = presence(Presence.Type.AVAILABLE, desk.jid, "first").withFrom(alice.jid);
+        alice.endpoint().runLater(() -> cluster.node(0).core.router().route(late, alice.endpoint()));
+        received(desk);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void aChangeOnANodeThatDoesNotKnowTheOtherDeviceAsAvailableArrivesOnce(int level) throws Exception {
+        connectDesk(level);
+        cluster.log().lag(cluster.node(0).self(), true);
+        status(desk, "desk");
+        pass(5);
+        status(alice, "second");
+        cluster.log().lag(cluster.node(0).self(), false);
+        awaitAvailable(desk, Map.of(alice.jid, "second"));
+        awaitAvailable(alice, Map.of(desk.jid, "desk"));
+        assertEquals(
+                1,
+                received(desk, Presence.Type.AVAILABLE).stream()
+                        .filter(each -> statusOf(each).equals("second"))
+                        .count());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void aDeviceThatIsUnavailableGetsNoPresenceWhoseEndItWouldMiss(int level) throws Exception {
+        connectDesk(level);
+        routeLateCopy();
+        send(alice, presence(Presence.Type.UNAVAILABLE, null, "gone"));
+        status(desk, "desk");
+        awaitAvailable(desk, Map.of());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void aLateCopyDoesNotReplaceTheCurrentPresence(int level) throws Exception {
+        connectDesk(level);
+        status(desk, "desk");
+        status(alice, "second");
+        awaitAvailable(desk, Map.of(alice.jid, "second"));
+        routeLateCopy();
+        assertEquals(Map.of(alice.jid, "second"), available(desk));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void presenceThatIsTooLargeForTheCacheArrivesAndEnds(int level) throws Exception {
+        connectDesk(level);
+        String large = "x".repeat(10_000);
+        status(alice, large);
+        status(desk, "desk");
+        awaitAvailable(desk, Map.of(alice.jid, large));
+        loseNode(0);
+        awaitAvailable(desk, Map.of());
+    }
+}
