@@ -238,6 +238,7 @@ final class RoutingAndSessionWiring {
                 router.broadcasts(),
                 features.rules(),
                 features::nonza,
+                features.requestCosts(),
                 streamManagers::create);
         sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
         failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, () -> fencedError(cluster));

@@ -1,17 +1,22 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 
 /** A call bridge learns who has left, whichever of its connections had received their presence. */
 final class ComponentDepartureTest extends PictureFixture {
@@ -182,5 +187,79 @@ final class ComponentDepartureTest extends PictureFixture {
         alice = resumed(alice, 1, id, 0, 0);
         alice.send(JOIN).send(leave).chat(CALL, "last");
         bridge.expectMessage("last");
+    }
+
+    @Test
+    void aDepartureIsRepeatedForAsLongAsItsConnectionCanBeDeadUnnoticed() throws Exception {
+        send(alice, JOIN);
+        awaitAvailable(bridge, Map.of(alice.jid, "in the call"));
+        alice.closeStream();
+        bridge.expectPresence(Presence.Type.UNAVAILABLE, alice.jid); // The picture does not get this one.
+        pass(150);
+        reconnect(cluster.node(0));
+        awaitAvailable(bridge, Map.of());
+    }
+
+    private void reconnect(TestCluster.Node node) throws Exception {
+        bridge.breakConnection();
+        bridge = node.component("cb1");
+        pass(3);
+    }
+
+    @Test
+    void aBridgeLearnsWhichAddressesOfAnotherComponentHaveLeft() throws Exception {
+        Peer other = cluster.node(0).component("cb2");
+        Jid leaver = Jid.of("leaver@cb2.trestle.test");
+        Jid returner = Jid.of("returner@cb2.trestle.test/r");
+        Presence leave = Presence.of(Presence.Type.UNAVAILABLE, null, CALL);
+        other.send(JOIN.withFrom(returner))
+                .send(leave.withFrom(returner))
+                .send(JOIN.withFrom(returner))
+                .send(JOIN.withFrom(leaver));
+        awaitAvailable(bridge, Map.of(leaver, "in the call", returner, "in the call"));
+        bridge.breakConnection();
+        pass(45);
+        send(other, leave.withFrom(leaver));
+        pass(45);
+        bridge = cluster.addNode().component("cb1");
+        pass(3);
+        awaitAvailable(bridge, Map.of(returner, "in the call"));
+        loseNode(0);
+        awaitAvailable(bridge, Map.of());
+    }
+
+    @Test
+    void aJoinThatTheDirectoryCannotListIsRefusedUntilAnotherAddressIsLeft() throws Exception {
+        List<Jid> calls = IntStream.range(0, 9)
+                .mapToObj(i -> Jid.of(i + "@cb1.trestle.test/" + "x".repeat(950)))
+                .toList();
+        calls.forEach(call -> alice.send(JOIN.withTo(call)));
+        assertRefused(calls.get(8), "limit of directed presence for components");
+        alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, calls.get(0))).send(JOIN.withTo(calls.get(8)));
+        for (Jid call : calls.subList(0, 8)) {
+            assertEquals(call, bridge.expect().to());
+        }
+        bridge.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
+        assertEquals(calls.get(8), bridge.expect().to());
+    }
+
+    @Test
+    void onlyANewJoinIsRefusedWhenTheSenderHasMadeTooManyRequests() throws Exception {
+        alice.send(JOIN);
+        bridge.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+        KeyedRateLimiter allowances =
+                cluster.node(0).core.features().requestCosts().allowances();
+        allowances.charge(alice.endpoint().principal(), allowances.limit().burst());
+        Jid other = Jid.of("other@cb1.trestle.test");
+        alice.send(JOIN.withTo(other)).send(JOIN).send(LOGOUT.withTo(CALL));
+        assertRefused(other, RequestCostLimiter.REFUSAL);
+        assertEquals(CALL, bridge.expect().to());
+        bridge.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
+    }
+
+    private void assertRefused(Jid address, String text) throws Exception {
+        Stanza error = alice.expect();
+        assertEquals(address, error.from());
+        assertTrue(error.isError() && error.content().xml().contains(text), error::toString);
     }
 }

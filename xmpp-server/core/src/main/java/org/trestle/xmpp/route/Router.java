@@ -469,7 +469,13 @@ public final class Router implements StanzaRouter {
     private void dispatch(DomainKind kind, Jid to, Envelope envelope, @Nullable String excludedEndpoint) {
         switch (kind) {
             case ACCOUNTS -> routeToLocalDomain(to, envelope, excludedEndpoint);
-            case COMPONENT -> components.route(to.domain(), envelope);
+            case COMPONENT -> {
+                if (presenceTracker.admitsForComponent(envelope)) {
+                    components.route(to.domain(), envelope);
+                } else {
+                    bounces.bounce(envelope, PresenceTracker.TOO_MANY_SENDERS);
+                }
+            }
             case SERVICE -> {
                 meters.count(RouteOutcome.SERVED);
                 services.domains().handle(envelope.stanza(), to, envelope.source());

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.session;
 
 import java.util.function.Function;
+import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.xmpp.endpoint.EndpointContext;
 
 /**
@@ -14,4 +15,5 @@ public record SessionContext(
         PresenceBroadcasts broadcasts,
         PresenceRules rules,
         NonzaHandler nonzas,
+        RequestCostLimiter requestCosts,
         Function<ClientSession, StreamManagementOperations> streamManagers) {}

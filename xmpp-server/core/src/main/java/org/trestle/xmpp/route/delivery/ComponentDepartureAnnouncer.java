@@ -15,6 +15,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
@@ -31,7 +32,11 @@ final class ComponentDepartureAnnouncer {
     /** A new connection first gets the stanzas that have waited for it, because a departure should not overtake them. */
     private static final int REPEAT_DELAY_TICKS = 2;
 
+    /** This exceeds the time until a silent node is declared lost, or a connector gives up a silent connection. */
+    private static final int FAILOVER_SECONDS = 30;
+
     private final Cluster cluster;
+    private final SessionLimits limits;
     private final ClusterSessionDirectory directory;
     private final PresenceRules subscriptions;
     private final Predicate<Jid> isComponent;
@@ -44,12 +49,14 @@ final class ComponentDepartureAnnouncer {
 
     ComponentDepartureAnnouncer(
             Cluster cluster,
+            SessionLimits limits,
             PresenceRules subscriptions,
             Predicate<Jid> isComponent,
             ComponentDepartures recent,
             RouteMeters meters,
             Consumer<Envelope> router) {
         this.cluster = cluster;
+        this.limits = limits;
         this.directory = cluster.directory();
         this.subscriptions = subscriptions;
         this.isComponent = isComponent;
@@ -123,6 +130,15 @@ final class ComponentDepartureAnnouncer {
                 .filter(domain -> changed.remove(domain, 0))
                 .toList()
                 .forEach(this::repeat);
-        recent.tick(domain -> directory.active(domain) != null && !changed.containsKey(domain));
+        recent.tick(domain -> directory.active(domain) != null && !changed.containsKey(domain), this::retentionSeconds);
+    }
+
+    /** A departure outlasts the time for which the connection that carried it can be dead without being closed. */
+    private long retentionSeconds(String domain) {
+        ComponentConnectionEntry active = directory.active(domain);
+        return active != null && ConnectorSessions.isConnector(active)
+                ? FAILOVER_SECONDS
+                : FAILOVER_SECONDS
+                        + limits.idleTimeout().plus(limits.pingTimeout()).toSeconds();
     }
 }

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
@@ -18,9 +19,6 @@ import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
  */
 final class ComponentDepartures {
     private static final String SEQUENCE_PREFIX = PresenceSenderIdentity.QUEUE_SEPARATOR + "ended/";
-
-    /** This exceeds the time until a silent node is declared lost. The time in which a component is away does not count. */
-    private static final int RETENTION_SECONDS = 30;
 
     /** Beyond this limit, the senders with the oldest departures are forgotten. */
     private static final long MAX_BYTES = 8 << 20;
@@ -80,6 +78,15 @@ final class ComponentDepartures {
             departure.session = from.session();
             departure.logIndex = logIndex;
             departure.hasSessionEnded = hasSessionEnded;
+        }
+    }
+
+    void remove(Jid from, Jid to) {
+        synchronized (recent) {
+            recent.computeIfPresent(from, (same, byRecipient) -> {
+                bytes -= byRecipient.remove(to) == null ? 0 : footprint(from, to);
+                return byRecipient.isEmpty() ? null : byRecipient;
+            });
         }
     }
 
@@ -183,18 +190,19 @@ final class ComponentDepartures {
         return all;
     }
 
-    /** Called about once a second while this node serves. */
-    void tick(Predicate<String> isConnected) {
+    /** Called about once a second while this node serves. The time in which a component is away does not count. */
+    void tick(Predicate<String> isConnected, ToLongFunction<String> retentionSeconds) {
         synchronized (recent) {
             recent.forEach((from, byRecipient) -> byRecipient.entrySet().removeIf(each -> {
-                boolean hasExpired =
-                        isConnected.test(each.getKey().domain()) && ++each.getValue().seconds > RETENTION_SECONDS;
+                boolean hasExpired = isConnected.test(each.getKey().domain())
+                        && ++each.getValue().seconds
+                                > retentionSeconds.applyAsLong(each.getKey().domain());
                 bytes -= hasExpired ? footprint(from, each.getKey()) : 0;
                 return hasExpired;
             }));
             recent.values().removeIf(Map::isEmpty);
             incomplete.replaceAll((domain, seconds) -> isConnected.test(domain) ? seconds + 1 : seconds);
-            incomplete.values().removeIf(seconds -> seconds > RETENTION_SECONDS);
+            incomplete.entrySet().removeIf(each -> each.getValue() > retentionSeconds.applyAsLong(each.getKey()));
         }
     }
 

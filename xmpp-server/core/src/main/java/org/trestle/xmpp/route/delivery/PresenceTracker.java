@@ -25,6 +25,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -50,10 +51,15 @@ import org.trestle.xmpp.session.PresenceSender;
  * <p>Only presence that does not follow from a subscription between local accounts is recorded here; see
  * {@link Broadcasts}.
  *
- * <p>The {@link ComponentDepartureAnnouncer} derives which components have a session's presence. The entries here cover the rest: late
- * presence, that of other components, and that which the directory does not list. All nodes with a connection of the recipient have them.
+ * <p>The {@link ComponentDepartureAnnouncer} derives which components have a session's presence, and {@link InterComponentPresence} knows which
+ * have that of a component. The entries here cover the rest: late
+ * presence, and that from nodes of an earlier release. All nodes with a connection of the recipient have them.
  */
 public final class PresenceTracker implements ClusterSessionDirectory.Listener {
+    public static final StanzaError TOO_MANY_SENDERS = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the server cannot track more presence for this component; send unavailable presence for unused addresses");
+
     /** The presence that sessions get because of their subscriptions. */
     public interface Broadcasts {
         /** Returns whether a session learns of a sender's end without an entry in the tracker. */
@@ -89,6 +95,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final BooleanSupplier serving;
     private final ResourceBudget budget;
     private final ComponentDepartureAnnouncer announcer;
+    private final InterComponentPresence betweenComponents;
     private final Predicate<Jid> isComponentAddress;
     private final Consumer<Envelope> router;
     private final PresenceRules subscriptions;
@@ -109,6 +116,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             Consumer<Envelope> router) {
         this.announcer = new ComponentDepartureAnnouncer(
                 dependencies.cluster(),
+                dependencies.limits(),
                 subscriptions,
                 isComponent,
                 departures,
@@ -130,6 +138,11 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         this.meters = meters;
         this.budget = new ResourceBudget(
                 SessionBudgets.PRESENCE_TRACKING, dependencies.limits().memory().presence(), dependencies.registry());
+        this.betweenComponents = new InterComponentPresence(
+                dependencies.cluster(),
+                link,
+                new DeliveredPresenceIndex(dependencies.limits().maxTrackedPresences(), budget),
+                departures);
         this.ledger = new DeliveredPresenceIndex(dependencies.limits().maxTrackedPresences(), budget);
     }
 
@@ -206,6 +219,22 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         PresenceSenderIdentity sender = senderOf(from, envelope);
         return !ledger.hasFewEntries(sender)
                 && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS, payerOf(presence, envelope));
+    }
+
+    /** Returns false if a stanza for a component is another component's presence whose end could not be announced. */
+    public boolean admitsForComponent(Envelope envelope) {
+        Jid from = envelope.stanza().from();
+        return !(envelope.stanza() instanceof Presence presence
+                        && isAvailability(presence)
+                        && envelope.source() instanceof Endpoint
+                        && from != null
+                        && isComponentAddress(from)
+                        && !from.domain().equals(envelope.recipient().domain()))
+                || betweenComponents.onSent(from, envelope.recipient(), presence.type() == Presence.Type.AVAILABLE);
+    }
+
+    private static boolean isAvailability(Presence presence) {
+        return presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE;
     }
 
     private Supplier<Principal> payerOf(Presence presence, Envelope envelope) {
@@ -289,14 +318,16 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
      * Its sequence number must not be recorded: if this node lags behind the log, it will send the same departure itself.
      */
     boolean isPrematureOrObsolete(Envelope envelope, Endpoint endpoint) {
-        if (!(envelope.stanza() instanceof Presence presence && presence.from() instanceof FullJid from)
-                || !(presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)) {
+        if (!(envelope.stanza() instanceof Presence presence && isAvailability(presence))) {
             return false;
         }
         if (ComponentDepartures.isDeparture(envelope)) {
-            return isAvailableAgain(from, watcher(endpoint, envelope.recipient()));
+            Jid departed = Objects.requireNonNull(presence.from());
+            return isAvailableAgain(departed, watcher(endpoint, envelope.recipient()))
+                    || betweenComponents.contains(departed, envelope.recipient());
         }
-        if (senderOf(from, envelope).session().isEmpty()) {
+        if (!(presence.from() instanceof FullJid from)
+                || senderOf(from, envelope).session().isEmpty()) {
             return false;
         }
         if (!(endpoint instanceof ClientSession session)) {
@@ -332,9 +363,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
      */
     void correctIfOvertaken(Presence routed, Envelope envelope, ClientSession session) {
         boolean isAvailable = routed.type() == Presence.Type.AVAILABLE;
-        if (!(routed.from() instanceof FullJid from)
-                || from.equals(session.address())
-                || !(isAvailable || routed.type() == Presence.Type.UNAVAILABLE)) {
+        if (!(routed.from() instanceof FullJid from) || from.equals(session.address()) || !isAvailability(routed)) {
             return;
         }
         boolean isCopyOfBroadcast = isCopyOfBroadcast(envelope, session);
@@ -412,6 +441,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         verify(unverified.values().stream().flatMap(Set::stream).toList());
         if (serving.getAsBoolean()) {
             announcer.tick();
+            betweenComponents.tick();
             awaited.tick().stream()
                     .filter(domain -> !isConnectedOrLeased(domain))
                     .forEach(this::onComponentEnded);
@@ -474,7 +504,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public void seen(Frame.PresenceSeen seen) {
         DeliveredPresenceIndex.Watcher watcher =
                 new DeliveredPresenceIndex.Watcher(audience(seen.to().domain()), seen.to());
-        if (!seen.available()) {
+        if (InterComponentPresence.handles(seen)) {
+            betweenComponents.apply(seen);
+        } else if (!seen.available()) {
             ledger.remove(seen.from(), watcher);
         } else {
             trackDelivered(seen.from(), watcher);
@@ -503,6 +535,11 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (!isComponent(endpoint.audience())) {
             ledger.removeAudience(endpoint.audience());
         }
+    }
+
+    @Override
+    public void nodeLost(NodeId node) {
+        betweenComponents.nodeLost(node);
     }
 
     @Override
@@ -584,6 +621,12 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     private void onComponentEnded(String domain) {
+        betweenComponents.removeAllOf(domain, (from, to) -> {
+            ledger.remove(
+                    new PresenceSenderIdentity(from.jid(), ""),
+                    new DeliveredPresenceIndex.Watcher(audience(to.domain()), to));
+            announcer.announce(from, to, false);
+        });
         for (PresenceSenderIdentity from : new ArrayList<>(ledger.senders())) {
             if (from.jid().domain().equals(domain)) {
                 onSenderEnded(from, false, session -> false);
@@ -596,6 +639,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         for (DeliveredPresenceIndex.Watcher watcher : ledger.watchersOf(from)) {
             if (isComponent(watcher.audience())) {
                 ledger.remove(from, watcher);
+                betweenComponents.remove(from.jid(), watcher.to());
                 announcer.announce(from, watcher.to(), isLate);
                 if (isLate || hasPresenceOfSuccessor(from.jid(), watcher)) {
                     probeSuccessor(from.jid(), watcher.to());

@@ -36,7 +36,7 @@ final class ComponentDeparturesTest {
         assertTrue(departures.takeOverflow(BRIDGE));
         for (boolean isConnected : List.of(false, true)) {
             for (int second = 0; second <= 30; second++) {
-                departures.tick(domain -> isConnected);
+                departures.tick(domain -> isConnected, domain -> 30);
             }
             assertEquals(isConnected, departures.recentFor(BRIDGE, true).isEmpty());
         }
