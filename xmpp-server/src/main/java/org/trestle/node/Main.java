@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerTls;
+import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.logs.Logs;
 import org.trestle.runtime.process.DataDirectoryOwnership;
@@ -90,7 +91,7 @@ public final class Main {
             Node node = Node.start(config);
             running.set(node);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, stopped), "stop"));
-            SystemdNotifier.ready();
+            reportStart(node.startup());
             stopped.await();
             return 0;
         } catch (StartException failed) {
@@ -100,6 +101,17 @@ public final class Main {
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             return 1;
+        }
+    }
+
+    /** Notifies systemd when the start has finished. Blocks until the node serves. */
+    private static void reportStart(StartupWait startup) {
+        boolean serves = startup.ended().join();
+        SystemdNotifier.ready();
+        if (!serves) {
+            SystemdNotifier.status("not serving yet; run \"xmpp cluster status\" for the reason");
+            startup.serving().join();
+            SystemdNotifier.status("");
         }
     }
 

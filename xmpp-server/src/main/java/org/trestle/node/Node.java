@@ -10,6 +10,7 @@ import org.trestle.admin.certificates.CertificateReloader;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.operations.cluster.ReadinessMonitor;
+import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.OutboundHttpOptions;
@@ -27,6 +28,7 @@ final class Node implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Node.class);
 
     private final ReverseOrderCloser started = new ReverseOrderCloser();
+    private final StartupWait startup = new StartupWait();
     private final NodeOptions options;
     private final NodeConfig config;
 
@@ -45,7 +47,7 @@ final class Node implements AutoCloseable {
         Node node = new Node(options);
         try {
             if (options.cluster().placement().witness()) {
-                node.commands = WitnessWiring.start(options, node.started);
+                node.commands = WitnessWiring.start(options, node.started, node.startup);
             } else {
                 node.build();
             }
@@ -57,6 +59,10 @@ final class Node implements AutoCloseable {
             node.close();
             throw new StartException(String.valueOf(unusable.getMessage()), unusable);
         }
+    }
+
+    StartupWait startup() {
+        return startup;
     }
 
     /** Returns the commands of this node. */
@@ -96,6 +102,7 @@ final class Node implements AutoCloseable {
                 access.clusterKey,
                 runtime.settings,
                 services.changes,
+                startup,
                 runtime.timers,
                 runtime.metrics);
         started.add(readiness.name(), readiness);

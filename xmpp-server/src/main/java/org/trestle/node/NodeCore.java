@@ -41,6 +41,7 @@ import org.trestle.operations.diagnostics.support.NodeInfoCollector;
 import org.trestle.operations.diagnostics.support.SupportCommands;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.drain.NodeDrain;
+import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.drain.SiteDrain;
 import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.sites.SiteAlarms;
@@ -274,7 +275,7 @@ final class NodeCore {
                 member -> runtime.store.health(member).thenApply(StoreHealth::isComplete));
     }
 
-    /** Adds the commands that drain this node and those that drain a site. */
+    /** Adds the commands that drain this node or a site, and those of the restart slot. */
     void installDrains() {
         NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(
                 cluster,
@@ -285,6 +286,10 @@ final class NodeCore {
                 timers));
         NodeHooks hooks = context.hooks();
         hooks.add(new DrainCommands(drain));
+        hooks.add(new RestartSlotCommands(
+                cluster,
+                timers,
+                () -> drain.hasResumedStandbyRole() && runtime.store.health().isComplete()));
         hooks.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
                 cluster,
                 drain,

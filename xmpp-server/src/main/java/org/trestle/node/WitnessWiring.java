@@ -26,6 +26,7 @@ import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.cluster.NodeAddressUpdater;
+import org.trestle.operations.cluster.StartupWait;
 import org.trestle.operations.cluster.XmppServiceToggle;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
 import org.trestle.operations.diagnostics.alarms.MemberStartCommandCache;
@@ -33,6 +34,7 @@ import org.trestle.operations.diagnostics.doctor.Doctor;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.doctor.WitnessChecks;
+import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDefinition;
@@ -65,7 +67,7 @@ final class WitnessWiring {
     private WitnessWiring() {}
 
     /** Starts the witness, and returns its commands. */
-    static CommandDispatcher start(NodeOptions options, ReverseOrderCloser started)
+    static CommandDispatcher start(NodeOptions options, ReverseOrderCloser started, StartupWait startup)
             throws StartException, IOException, PkiException, ConsoleException {
         NodeConfig config = options.node();
         started.add("data directory", DataDirectoryLock.acquire(config.data()));
@@ -85,6 +87,9 @@ final class WitnessWiring {
         ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, null);
         MachineCommands machines = new MachineCommands(
                 cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
+        RestartSlotCommands restarts = new RestartSlotCommands(cluster, cluster.timers(), () -> true);
+        started.add(restarts.name(), restarts);
+        restarts.start();
         CommandDispatcher commands = new CommandDispatcher(
                 Stream.concat(
                                 Stream.concat(
@@ -93,14 +98,16 @@ final class WitnessWiring {
                                                         .stream())
                                         .filter(command -> CLUSTER_COMMANDS.contains(
                                                 command.path().get(2))),
-                                doctor.commands().stream())
+                                Stream.concat(restarts.commands().stream(), doctor.commands().stream()))
                         .toList(),
                 OTHER_COMMAND);
         started.add("console", ConsoleServer.open(config.data(), config.console(), commands));
         log.info("witness {} runs with its data in {}", config.node().name(), config.data());
+        startup.start(cluster::status, cluster.timers());
         started.add("readiness", cluster.onServing(hasQuorum -> {
             if (hasQuorum) {
                 log.info("READY node={} id={}", config.node().name(), cluster.self());
+                startup.markServing();
             }
         }));
         return commands;

@@ -118,6 +118,7 @@ import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.dns.FakeZones;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.drain.NodeDrain;
+import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.drain.SiteDrain;
 import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -551,6 +552,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new PubSubCommands(cluster(), new FakePubSub()));
         NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers()));
         fakes.add(new DrainCommands(drain));
+        fakes.add(new RestartSlotCommands(cluster(), new FrozenTimers(), () -> true));
         fakes.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),
                 drain,

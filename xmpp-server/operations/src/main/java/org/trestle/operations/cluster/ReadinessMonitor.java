@@ -32,6 +32,7 @@ public final class ReadinessMonitor implements Subsystem {
     private final ClusterWideSettingsStore settings;
     private final LocalNodeSettingsManager changes;
     private final Timers timers;
+    private final StartupWait startup;
     private @Nullable ListenerRegistration subscription;
 
     /**
@@ -46,9 +47,11 @@ public final class ReadinessMonitor implements Subsystem {
             ClusterKey key,
             ClusterWideSettingsStore settings,
             LocalNodeSettingsManager changes,
+            StartupWait startup,
             Timers timers,
             MeterRegistry registry) {
         this.timers = timers;
+        this.startup = startup;
         this.setup = new BackgroundTaskHealth("cluster-setup", registry);
         this.config = config;
         this.cluster = cluster;
@@ -65,6 +68,7 @@ public final class ReadinessMonitor implements Subsystem {
     /** Subscribes to the events that report when this node starts or stops accepting logins. */
     @Override
     public void start() {
+        startup.start(cluster::status, timers);
         subscription = cluster.onServing(serves -> changes.submit(() -> serving(serves)));
     }
 
@@ -73,6 +77,7 @@ public final class ReadinessMonitor implements Subsystem {
             setUp();
             log.info("READY node={} id={}", config.node().name(), cluster.self());
             ready = true;
+            startup.markServing();
         } else if (ready && cluster.status().role() == NodeRole.JOINING) {
             log.info("this node refuses logins while it joins a cluster");
         } else if (ready) {

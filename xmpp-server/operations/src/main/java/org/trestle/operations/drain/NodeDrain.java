@@ -138,7 +138,8 @@ public final class NodeDrain {
             // The drain is unsafe at the moment, but wait briefly before refusing it. In a rolling restart, the node
             // that was restarted last may be running again and about to rejoin the cluster.
             Duration timeout = wait.compareTo(REJOIN_TIMEOUT) < 0 ? wait : REJOIN_TIMEOUT;
-            if (!drainingPeers(status).isEmpty() && timeout.compareTo(MARK_CLEAR_TIME) < 0) {
+            if (!new NodeStopCheck(status, draining).drainingPeers().isEmpty()
+                    && timeout.compareTo(MARK_CLEAR_TIME) < 0) {
                 timeout = MARK_CLEAR_TIME;
             }
             Await.done(until(() -> reasonToRefuse(cluster.status()) == null, timeout), timeout.plus(MARK_CLEAR_TIME));
@@ -210,41 +211,20 @@ public final class NodeDrain {
         }
     }
 
-    /** Returns the names of the other nodes that are draining. */
-    private List<String> drainingPeers(ClusterStatus status) {
-        return status.peers().stream()
-                .filter(peer -> peer.up() && !peer.id().equals(status.self()) && draining.contains(peer.id()))
-                .map(Peer::name)
-                .toList();
-    }
-
     /**
      * Returns the reason why draining this node would interrupt the service, such as a loss of quorum, or null if it is
      * safe.
      */
     private @Nullable String reasonToRefuse(ClusterStatus status) {
-        long voters = status.voters();
-        if (voters == 1) {
+        if (status.voters() == 1) {
             return "this node is alone, so no other node can take over its clients and calls; \"trestle "
                     + "node drain --force\" drains it anyway";
         }
-        List<String> drainingPeers = drainingPeers(status);
-        long left = status.votersUp() - 1 - drainingPeers.size();
-        long needed = voters / 2 + 1;
-        if (left >= needed) {
-            return status.servers().stream()
-                            .anyMatch(peer ->
-                                    peer.up() && !peer.id().equals(status.self()) && !draining.contains(peer.id()))
-                    ? null
-                    : "no other node can take over its clients and calls, because a witness serves none: wait until all nodes are up "
-                            + "(\"xmpp cluster status\"), or run \"trestle node drain --force\"";
-        }
-        return (drainingPeers.isEmpty()
-                        ? "without this node only " + left + " of " + voters + " nodes are up, and a quorum needs "
-                                + needed
-                        : String.join(", ", drainingPeers) + " is already draining, and " + needed + " of " + voters
-                                + " nodes must stay up")
-                + ": wait until all nodes are up (\"xmpp cluster status\"), or run \"trestle node " + "drain --force\"";
+        String objection = new NodeStopCheck(status, draining).objection();
+        return objection == null
+                ? null
+                : objection
+                        + ": wait until all nodes are up (\"xmpp cluster status\"), or run \"trestle node drain --force\"";
     }
 
     /** Transfers leadership. If that fails, the other nodes hold an election when this node stops. */
@@ -347,6 +327,15 @@ public final class NodeDrain {
                 streams.components(),
                 dependencies.turn().allocationStartTimes().size(),
                 streams.moving() != null || streams.replicating());
+    }
+
+    /** Returns whether this node is available as a standby, or is not meant to be one. Does not block. */
+    public boolean hasResumedStandbyRole() {
+        Cluster cluster = dependencies.cluster();
+        return cluster.standbys().acceptsReplicas(cluster.self())
+                || on
+                || !dependencies.xmpp().status().running()
+                || dependencies.xmpp().drainedTo() != null;
     }
 
     private String describeAccepted(NodeRole role) {

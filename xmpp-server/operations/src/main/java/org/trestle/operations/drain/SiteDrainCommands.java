@@ -16,6 +16,7 @@ public final class SiteDrainCommands implements Subsystem {
     /** Declares the drains of nodes and of sites. */
     public static final Capability DECLARATION = Capability.builder()
             .commands(DrainCommands::definitions)
+            .commands(RestartSlotCommands::definitions)
             .commands(SiteDrainCommands::definitions)
             .alarm(DrainAlarms.SITE_DRAINING, "An operator has drained a site for maintenance. `about` is the site.")
             .build();

@@ -1,0 +1,169 @@
+package org.trestle.operations.drain;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.base.io.UnreadableDataException;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Sites;
+import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * The replicated row that lets one member restart at a time. A member takes it before it stops, and its next process
+ * releases it when it serves and the replicas are complete. Every write checks the row's version, and earlier releases
+ * ignore the row, so the slot works at every feature level. Thread-safe.
+ */
+final class RestartSlot {
+    /** After this time any member releases the slot, so that a holder that never returns does not block the others. */
+    static final Duration MAX_HOLD_TIME = Duration.ofMinutes(5);
+
+    private static final Logger log = LoggerFactory.getLogger(RestartSlot.class);
+    private static final String KEY = "restart-slot";
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    /**
+     * @param process identifies the process that has taken the slot
+     * @param returns false if the member stops without a restart
+     * @param version the version of the row
+     */
+    record Holder(String node, String process, boolean returns, long version) {}
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final BooleanSupplier recovered;
+    private final String process = UUID.randomUUID().toString();
+    private volatile boolean closed;
+
+    // These fields measure the age of the row. They are confined to the timer's thread.
+    private long seenVersion = Change.ABSENT;
+    private long seenAtNanos;
+
+    RestartSlot(Cluster cluster, Timers timers, BooleanSupplier recovered) {
+        this.cluster = cluster;
+        this.timers = timers;
+        this.recovered = recovered;
+    }
+
+    /** Returns the holder, or null if the slot is free. */
+    @Nullable
+    Holder holder() {
+        Row row = cluster.tables().get(Sites.TABLE, KEY);
+        if (row == null) {
+            return null;
+        }
+        try {
+            return FORMAT.read(
+                    row.value(), in -> new Holder(in.readUTF(), in.readUTF(), in.readBoolean(), row.version()));
+        } catch (UnreadableDataException unreadable) {
+            return new Holder("an unknown node", "", false, row.version()); // It is no member, so the slot is released.
+        }
+    }
+
+    boolean isSelf(Holder holder) {
+        return holder.node().equals(cluster.self().value());
+    }
+
+    String nameOf(Holder holder) {
+        Peer member = member(holder);
+        return member == null ? holder.node() : member.name();
+    }
+
+    private @Nullable Peer member(Holder holder) {
+        return cluster.status().peers().stream()
+                .filter(peer -> peer.id().value().equals(holder.node()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Takes the slot if its holder is still {@code expected}, and returns whether it has done so. */
+    CompletionStage<Boolean> take(@Nullable Holder expected, boolean returns) {
+        byte[] value = FORMAT.write(out -> {
+            out.writeUTF(cluster.self().value());
+            out.writeUTF(process);
+            out.writeBoolean(returns);
+        });
+        return commit(Change.of().put(Sites.TABLE, KEY, value, expected == null ? Change.ABSENT : expected.version()));
+    }
+
+    /** Releases the slot if it still has this holder, and returns whether it has done so. */
+    CompletionStage<Boolean> release(Holder holder, String reason) {
+        String name = nameOf(holder);
+        return commit(Change.of().delete(Sites.TABLE, KEY, holder.version())).thenApply(released -> {
+            if (released) {
+                log.info("released the restart slot of {}: {}", name, reason);
+            }
+            return released;
+        });
+    }
+
+    private CompletionStage<Boolean> commit(Change.Builder change) {
+        return cluster.tables().commit(change.build()).thenApply(Tables.Outcome::applied);
+    }
+
+    /** Checks periodically whether the slot must be released. The next check repeats a commit that has failed. */
+    void watch() {
+        timers.after(CHECK_INTERVAL, () -> {
+            if (!closed) {
+                releaseIfDue().whenComplete((released, failure) -> watch());
+            }
+        });
+    }
+
+    private CompletionStage<Boolean> releaseIfDue() {
+        Holder holder = cluster.serving() ? holder() : null;
+        if (holder == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        if (holder.version() != seenVersion) {
+            seenVersion = holder.version();
+            seenAtNanos = timers.nanos();
+        }
+        String reason = reasonToRelease(holder);
+        return reason == null ? CompletableFuture.completedFuture(false) : release(holder, reason);
+    }
+
+    private @Nullable String reasonToRelease(Holder holder) {
+        Peer member = member(holder);
+        if (member == null) {
+            return "it is no longer a member";
+        }
+        if (!holder.returns() && !member.up()) {
+            return "it has stopped";
+        }
+        if (isSelf(holder) && !holder.process().equals(process) && recovered.getAsBoolean() && haveAllStandbys()) {
+            return "it serves again, and the replicas are complete";
+        }
+        return timers.nanos() - seenAtNanos >= MAX_HOLD_TIME.toNanos()
+                ? "its restart has not finished within " + MAX_HOLD_TIME.toMinutes() + " minutes"
+                : null;
+    }
+
+    /** Returns whether every node that can have a standby has replicated its sessions to one. */
+    private boolean haveAllStandbys() {
+        StandbyAssignment standbys = cluster.standbys();
+        List<NodeId> nodes = cluster.status().servers().stream()
+                .map(Peer::id)
+                .filter(standbys::acceptsReplicas)
+                .toList();
+        return nodes.size() < 2
+                || nodes.stream().map(standbys::standbyOf).allMatch(each -> each != null && nodes.contains(each));
+    }
+
+    void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,231 @@
+package org.trestle.operations.drain;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.operations.drain.RestartSlotRequest.Outcome.NOT_NEEDED;
+import static org.trestle.operations.drain.RestartSlotRequest.Outcome.TAKEN;
+import static org.trestle.operations.drain.RestartSlotRequest.Outcome.WAITING;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.base.time.SimTimers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.sim.LocalTables;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.policy.DrainingNodes;
+
+final class RestartSlotTest {
+    private static final Duration MOMENT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(15);
+
+    private final SimTimers timers = new SimTimers();
+    private final LocalTables tables = new LocalTables();
+    private final List<Member> members = new ArrayList<>();
+    private final Member first = new Member();
+    private final Member second = new Member();
+    private final Member third = new Member();
+    private boolean quorum = true;
+    private boolean storeComplete = true;
+    private boolean sessionsReplicated = true;
+    private boolean operatorConnected = true;
+
+    @Test
+    void onlyOneOfTwoSimultaneousRequestsSucceeds() throws Exception {
+        tables.beforeNextCommit(() -> second.slot.take(null, true));
+
+        assertEquals(WAITING, first.restart().attempt());
+        assertEquals("node2", first.slot.nameOf(first.slot.holder()));
+        assertEquals(TAKEN, second.restart().attempt(), "the holder may ask again");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void isHeldUntilTheNextProcessServesWithCompleteReplicas(boolean storeIsLast) throws Exception {
+        assertEquals(TAKEN, first.restart().attempt());
+        RestartSlotRequest next = second.restart();
+        assertEquals(WAITING, after(MOMENT, next));
+        first.stop();
+        assertEquals(WAITING, after(RestartSlotRequest.MEMBER_TIMEOUT, next));
+        assertEquals(WAITING, third.request(false).attempt(), "a stop waits for a restart too");
+
+        storeComplete = !storeIsLast;
+        sessionsReplicated = storeIsLast;
+        first.start();
+        assertEquals(WAITING, after(MOMENT, next));
+        storeComplete = true;
+        sessionsReplicated = true;
+        assertEquals(TAKEN, after(MOMENT, next));
+    }
+
+    @Test
+    void aRestartIsRefusedIfTheHolderNeverReturnsAndTheQuorumNeedsThisNode() throws Exception {
+        first.restart().attempt();
+        first.stop();
+        RestartSlotRequest next = second.restart();
+
+        assertEquals(WAITING, after(RestartSlot.MAX_HOLD_TIME, next));
+        assertEquals(WAITING, after(MOMENT, next));
+        assertNull(second.slot.holder());
+        assertRefused("only 1 of 3 nodes are up", RestartSlotRequest.MEMBER_TIMEOUT, next);
+    }
+
+    @Test
+    void fiveNodesContinueWithoutAHolderThatNeverReturns() throws Exception {
+        RestartSlotRequest next = new Member().restart();
+        Member fifth = new Member();
+        fifth.restart().attempt();
+        fifth.stop();
+
+        assertEquals(WAITING, after(RestartSlot.MAX_HOLD_TIME, next));
+        assertEquals(TAKEN, after(MOMENT, next));
+    }
+
+    @Test
+    void aRestartWaitsForANodeThatAnOperatorHasDrained() throws Exception {
+        new DrainingNodes(tables).add(first.id, timers.now());
+
+        assertEquals(WAITING, second.restart().attempt());
+        assertEquals(TAKEN, first.restart().attempt());
+    }
+
+    @Test
+    void aWholeClusterIsSwitchedOffAndOnWithinSeconds() throws Exception {
+        assertEquals(TAKEN, first.request(false).attempt());
+        RestartSlotRequest next = second.request(false);
+        assertEquals(WAITING, after(MOMENT, next));
+        first.stop();
+        assertEquals(TAKEN, after(MOMENT, next));
+        second.stop();
+        quorum = false;
+        assertEquals(NOT_NEEDED, after(RestartSlotRequest.QUORUM_TIMEOUT, third.request(false)));
+        third.stop();
+
+        members.forEach(Member::start);
+        quorum = true;
+        assertEquals(TAKEN, after(MOMENT, first.restart()));
+    }
+
+    @Test
+    void anElectionOrAFailedCommitDoesNotEndTheWait() throws Exception {
+        RestartSlotRequest request = first.restart();
+        tables.refuse("no leader");
+        assertEquals(WAITING, after(Duration.ofMinutes(1), request));
+        quorum = false;
+        assertEquals(WAITING, after(MOMENT, request));
+        quorum = true;
+        assertRefused("has not accepted", TIMEOUT, request);
+    }
+
+    @Test
+    void aRemovedHolderAndClustersThatCannotSpareANodeCauseNoWait() throws Exception {
+        third.restart().attempt();
+        third.stop();
+        members.remove(third);
+        assertEquals(TAKEN, after(MOMENT, second.restart()));
+
+        members.remove(second);
+        assertEquals(NOT_NEEDED, first.restart().attempt());
+    }
+
+    @Test
+    void anInterruptedCommandLeavesTheSlotFree() throws Exception {
+        first.stop();
+        RestartSlotRequest request = second.restart();
+        assertEquals(WAITING, request.attempt());
+        operatorConnected = false;
+        first.start();
+
+        assertRefused("interrupted", MOMENT, request);
+        assertNull(second.slot.holder());
+    }
+
+    private RestartSlotRequest.Outcome after(Duration time, RestartSlotRequest request) throws ConsoleException {
+        timers.advance(time);
+        return request.attempt();
+    }
+
+    private void assertRefused(String reason, Duration time, RestartSlotRequest request) {
+        String message =
+                assertThrows(ConsoleException.class, () -> after(time, request)).getMessage();
+        assertTrue(message.contains(reason), message);
+    }
+
+    private static <T> T fake(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    private StandbyAssignment standbys() {
+        return fake(StandbyAssignment.class, (proxy, method, arguments) -> switch (method.getName()) {
+            case "acceptsReplicas" -> members.stream().anyMatch(each -> each.up && each.id.equals(arguments[0]));
+            case "standbyOf" -> sessionsReplicated ? (third.id.equals(arguments[0]) ? second : third).id : null;
+            default -> throw new UnsupportedOperationException(method.getName());
+        });
+    }
+
+    private final class Member {
+        final String name = "node" + (members.size() + 1);
+        final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
+        final Cluster cluster = fake(Cluster.class, (proxy, method, arguments) -> switch (method.getName()) {
+            case "self" -> id;
+            case "tables" -> tables;
+            case "serving" -> quorum;
+            case "standbys" -> standbys();
+            case "status" ->
+                new ClusterStatus(
+                        id,
+                        true,
+                        NodeRole.FOLLOWER,
+                        1,
+                        null,
+                        null,
+                        null,
+                        1,
+                        members.stream().map(Member::peer).toList());
+            default -> throw new UnsupportedOperationException(method.getName());
+        });
+        RestartSlot slot;
+        boolean up;
+
+        Member() {
+            members.add(this);
+            start();
+        }
+
+        void start() {
+            up = true;
+            slot = new RestartSlot(cluster, timers, () -> storeComplete);
+            slot.watch();
+        }
+
+        void stop() {
+            up = false;
+            slot.close();
+        }
+
+        RestartSlotRequest restart() {
+            return request(true);
+        }
+
+        RestartSlotRequest request(boolean returns) {
+            return new RestartSlotRequest(slot, cluster, timers, returns, TIMEOUT, line -> operatorConnected);
+        }
+
+        ClusterStatus.Peer peer() {
+            NodeAddress address = new NodeAddress(name, 5290);
+            return new ClusterStatus.Peer(id, name, address, address, true, up, Duration.ZERO);
+        }
+    }
+}
