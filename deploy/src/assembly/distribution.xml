@@ -83,6 +83,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>src/dist/lib/before-stop</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>src/dist/lib/edge-init</source>
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>

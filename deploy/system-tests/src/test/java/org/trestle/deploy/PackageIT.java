@@ -117,7 +117,7 @@ final class PackageIT {
             hostsASpace();
             runsAConnector();
             assertTrue(runInside("sh", "-c", "! trestle edge init 2>&1").contains("runs a node that is in use"));
-            onlyAClusterMemberIsDrained();
+            aSingleNodeRestartsWithoutADrain();
             staysDownWithAWrongOption("trestle-turn", "turn.conf");
             staysDownWithAWrongOption("trestle", "trestle.conf");
             becomesAnEdge();
@@ -157,6 +157,28 @@ final class PackageIT {
 
         assertEquals(process, runInside("systemctl", "show", "--property=MainPID", "trestle-connector"));
         runInside("sh", "-c", "! systemctl is-enabled trestle && ! test -e /var/lib/trestle/cluster");
+    }
+
+    @Test
+    void aMaskedUnitStaysMaskedAndAnUpgradeRunsNoTraining() throws Exception {
+        Files.copy(ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling(".")), machine.resolve("trestle.deb"));
+        assumeTrue(boot(), "systemd cannot boot in a container on this host");
+        runInside("systemctl", "mask", "trestle");
+        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        Path cache = Files.createFile(machine.resolve("usr/lib/trestle/lib/node.aot"));
+
+        String output = runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+
+        assertTrue(output.contains("trestle.service is masked") && output.contains("\"trestle prepare\""), output);
+        assertFalse(Files.exists(cache), "the outdated cache is removed, and no other is trained");
+        assertFalse(Files.exists(machine.resolve("var/lib/trestle/cluster")), "no node has run");
+        runInside(
+                "sh",
+                "-c",
+                "systemctl unmask trestle && systemctl enable --now trestle && xmpp cluster status --check");
+        runInside("systemctl", "mask", "trestle");
+        runInside("dpkg", "-P", "trestle");
+        runInside("sh", "-c", "! systemctl is-active trestle");
     }
 
     private void awaitConnectorStatus(String pattern) {
@@ -307,20 +329,12 @@ final class PackageIT {
                 () -> read(heard).contains("<success"));
     }
 
-    private void onlyAClusterMemberIsDrained() throws IOException, InterruptedException {
-        String refusal = "this node is alone";
-        String upgrade = runInside("journalctl", "--unit", "trestle");
-        assertTrue(upgrade.contains(" stopped\n") && !upgrade.contains(refusal), upgrade);
-
-        // The stub reports three voters to the unit. The node is really alone, so its refusal shows that a drain was
-        // requested.
-        String status = runInside("xmpp", "cluster", "status", "--json");
-        Files.writeString(
-                machine.resolve("usr/lib/trestle/bin/xmpp"),
-                "#!/bin/sh\ncat <<'END'\n" + status.replace("\"voters\":1", "\"voters\":3") + "END\n");
+    private void aSingleNodeRestartsWithoutADrain() throws IOException, InterruptedException {
         runInside("systemctl", "restart", "trestle");
-        String restart = runInside("journalctl", "--unit", "trestle");
-        assertTrue(restart.contains(refusal), restart);
+        runInside("xmpp", "cluster", "status", "--check");
+        String journal = runInside("journalctl", "--unit", "trestle");
+        assertTrue(journal.contains(" stopped\n"), journal);
+        assertFalse(journal.contains("this node is alone") || journal.contains("the node does not answer"), journal);
     }
 
     /** Starts a node without data, as a new installation does, and replaces it with an edge in one command. */
