@@ -96,7 +96,9 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
             if (each instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
                 shown.put(each.from(), statusOf(presence));
             } else if (each instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-                shown.remove(each.from());
+                shown.keySet()
+                        .removeIf(
+                                from -> from.equals(each.from()) || from.bare().equals(each.from()));
             }
         }
         shown.remove(peer.jid);
