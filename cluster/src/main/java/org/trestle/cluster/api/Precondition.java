@@ -1,5 +1,6 @@
 package org.trestle.cluster.api;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,10 +24,24 @@ public sealed interface Precondition {
     record Exists(String table, String key) implements Precondition {}
 
     /**
-     * The number of rows whose key starts with {@code key} is within these inclusive bounds. Concurrent additions
+     * The number of rows whose key starts with {@code key}, and that match the filter, is within these inclusive bounds. Concurrent additions
      * therefore conflict only when they reach a limit.
      */
-    record Count(String table, String key, int min, int max) implements Precondition {
+    record Count(String table, String key, RowFilter filter, int min, int max) implements Precondition {
+        public Count(String table, String key, int min, int max) {
+            this(table, key, RowFilter.ALL, min, max);
+        }
+
+        /** Allows {@code growth} more matching rows than there are among {@code rows}. Checking it scans the table. */
+        public static Count growthOfAtMost(long growth, String table, RowFilter filter, List<Row> rows) {
+            return new Count(
+                    table,
+                    "",
+                    filter,
+                    0,
+                    Math.toIntExact(Range.of(table, "", filter, rows).count() + growth));
+        }
+
         public static Count atMost(String table, String prefix, long max) {
             return new Count(table, prefix, 0, (int) Math.min(max, Integer.MAX_VALUE));
         }

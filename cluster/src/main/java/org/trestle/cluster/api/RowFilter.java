@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Narrows a {@link Precondition.Range} to the rows that matter, so that a change of the others is no conflict. Filters are
+ * Narrows a {@link Precondition.Range} or {@link Precondition.Count} to the rows that matter, so that a change of the others is no conflict. Filters are
  * part of the log, so their results must not depend on the release or on its Unicode tables.
  */
 public sealed interface RowFilter {
@@ -27,6 +27,23 @@ public sealed interface RowFilter {
             byte[] wanted = text.getBytes(StandardCharsets.UTF_8);
             int end = offset + wanted.length;
             return end <= row.value().length && Arrays.equals(row.value(), offset, end, wanted, 0, wanted.length);
+        }
+    }
+
+    /** Matches the rows whose value has the text anywhere, in UTF-8 and preceded by its length in two bytes. */
+    record TextField(String text) implements RowFilter {
+        @Override
+        public boolean matches(Row row, String prefix) {
+            byte[] wanted = text.getBytes(StandardCharsets.UTF_8);
+            byte[] value = row.value();
+            for (int at = Short.BYTES; at + wanted.length <= value.length; at++) {
+                if (value[at - 1] == (byte) wanted.length
+                        && value[at - 2] == (byte) (wanted.length >> Byte.SIZE)
+                        && Arrays.equals(value, at, at + wanted.length, wanted, 0, wanted.length)) {
+                    return true;
+                }
+            }
+            return false;
         }
     }
 

@@ -20,6 +20,7 @@ final class PreconditionCodec {
     private static final int ALL_ROWS = 0;
     private static final int FIELD_PREFIX = 1;
     private static final int SIMILAR_KEY = 2;
+    private static final int TEXT_FIELD = 3;
 
     private PreconditionCodec() {}
 
@@ -33,6 +34,7 @@ final class PreconditionCodec {
                 StateEncoding.number(out, row.version());
             } else if (condition instanceof Precondition.Count count) {
                 out.writeByte(COUNT);
+                filter(count.filter(), out);
                 StateEncoding.number(out, count.min());
                 StateEncoding.number(out, count.max());
             } else if (condition instanceof Precondition.Range range) {
@@ -56,7 +58,7 @@ final class PreconditionCodec {
                     switch (kind) {
                         case VERSION -> new Precondition.Version(table, key, version(in));
                         case EXISTS -> new Precondition.Exists(table, key);
-                        case COUNT -> new Precondition.Count(table, key, count(in), count(in));
+                        case COUNT -> new Precondition.Count(table, key, filter(in), count(in), count(in));
                         case RANGE -> new Precondition.Range(table, key, filter(in), count(in), version(in));
                         default -> throw new MalformedException("unknown precondition kind " + kind);
                     });
@@ -72,6 +74,9 @@ final class PreconditionCodec {
         } else if (filter instanceof RowFilter.SimilarKey similar) {
             out.writeByte(SIMILAR_KEY);
             StateEncoding.text(out, similar.text());
+        } else if (filter instanceof RowFilter.TextField field) {
+            out.writeByte(TEXT_FIELD);
+            StateEncoding.text(out, field.text());
         } else {
             out.writeByte(ALL_ROWS);
         }
@@ -82,6 +87,7 @@ final class PreconditionCodec {
         return switch (kind) {
             case ALL_ROWS -> RowFilter.ALL;
             case FIELD_PREFIX -> new RowFilter.FieldPrefix(StateEncoding.count(in, StateLimits.VALUE_BYTES), text(in));
+            case TEXT_FIELD -> new RowFilter.TextField(text(in));
             case SIMILAR_KEY -> new RowFilter.SimilarKey(text(in));
             default -> throw new MalformedException("unknown row filter " + kind);
         };

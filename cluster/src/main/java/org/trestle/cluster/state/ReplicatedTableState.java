@@ -17,6 +17,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.RowFilter;
 
 /**
  * The replicated tables, stored as one immutable map of trees that each change replaces. One thread writes; any thread
@@ -236,7 +237,10 @@ final class ReplicatedTableState {
         SortedRows table = table(condition.table());
         String key = condition.key();
         if (condition instanceof Precondition.Count bounds) {
-            int count = key.isEmpty() ? table.size() : table.list(key).size();
+            int count = key.isEmpty() && bounds.filter() instanceof RowFilter.All
+                    ? table.size()
+                    : Precondition.Range.of(bounds.table(), key, bounds.filter(), table.list(key))
+                            .count();
             return count >= bounds.min() && count <= bounds.max();
         } else if (condition instanceof Precondition.Range range) {
             return range.equals(Precondition.Range.of(range.table(), key, range.filter(), table.list(key)));

@@ -23,8 +23,12 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.RowFilter;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.protocol.xml.XmlWriter;
@@ -267,11 +271,30 @@ public final class GroupStore {
                         }
                     }
                     Change built = change.build();
+                    if (member && !built.ops().isEmpty()) {
+                        requireRoomFor(current, built.ops().size());
+                    }
                     return new Plan<>(built.ops().isEmpty() ? null : built, group);
                 })
                 .thenCompose(done -> batch.size() == accounts.size()
                         ? CompletableFuture.completedFuture(null)
                         : setMembership(group, accounts.subList(batch.size(), accounts.size()), member));
+    }
+
+    /** Makes the current decision depend on the free places of a group, so that concurrent additions conflict only at its limit. */
+    private void requireRoomFor(Group group, int added) throws AccountException {
+        RowFilter filter = new RowFilter.TextField(group.id());
+        List<Row> rows = ReadSet.untracked(() -> tables.rows(Membership.TABLE)).stream()
+                .filter(row -> filter.matches(row, ""))
+                .toList();
+        TablesSnapshot image = tables.image();
+        int size = added
+                + (int) rows.stream()
+                        .filter(row -> RegisteredAccount.find(image, row.key()) != null)
+                        .count();
+        requireSize(group, size);
+        ReadSet.require(
+                Precondition.Count.growthOfAtMost(group.maxMembers(cluster) - size, Membership.TABLE, filter, rows));
     }
 
     static Change.Builder putMembership(

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -101,8 +102,10 @@ public final class CallEventQueue {
                     call.peak(),
                     null));
         }
-        // Concurrent calls may exceed the limit by their own events, so that no call has to wait for another.
         int count = Math.min(events.size(), MAX_EVENTS - ReadSet.untracked(() -> tables.size(TABLE)));
+        if (count > 0) {
+            ReadSet.require(Precondition.Count.atMost(TABLE, "", MAX_EVENTS - count));
+        }
         for (int i = 0; i < count; i++) {
             // The rows of one change have the same version, so their keys keep them in order.
             change.put(

@@ -21,8 +21,10 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.RowFilter;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
@@ -186,6 +188,15 @@ public final class LiveCallStore {
                             : "every call bridge has reached its limit of " + CallProtocol.MAX_CALLS_PER_BRIDGE
                                     + " calls");
         }
+        // Concurrent calls for one bridge conflict only at its limit.
+        RowFilter filter = new RowFilter.TextField(host.domain());
+        List<Row> rows = ReadSet.untracked(() -> tables.rows(TABLE));
+        long load = rows.stream()
+                .filter(row -> filter.matches(row, "")
+                        && LiveCall.decode(row.value()).bridge().equals(host.domain()))
+                .count();
+        ReadSet.require(
+                Precondition.Count.growthOfAtMost(CallProtocol.MAX_CALLS_PER_BRIDGE - load - 1, TABLE, filter, rows));
         return host;
     }
 

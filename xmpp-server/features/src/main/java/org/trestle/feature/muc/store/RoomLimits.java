@@ -3,9 +3,13 @@ package org.trestle.feature.muc.store;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.RateLimit;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.ReadSet;
+import org.trestle.cluster.api.RowFilter;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
@@ -18,6 +22,7 @@ import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.policy.ClusterWideSetting;
+import org.trestle.xmpp.policy.SessionLimits;
 
 /**
  * Enforces the individual limits of rooms, such as the number of occupants, the rooms per session and the size of a
@@ -140,9 +145,8 @@ public final class RoomLimits {
                 live,
                 user,
                 "this session is already in " + max + " rooms; leave one first");
-        RoomMemoryAccounting.Usage usage = quota.usage(live, user);
         quota.refuseIf(
-                creates && usage.rooms() - usage.persistentRooms() >= max,
+                creates && hasCreated(max, live, user, usage -> usage.rooms() - usage.persistentRooms()),
                 live,
                 user,
                 "you have already created " + max + " temporary rooms; destroy one first");
@@ -190,10 +194,25 @@ public final class RoomLimits {
     public void checkPersistentRooms(LiveRoom live, Jid user) throws RoomException {
         int max = maxPersistentRooms(tables);
         quota.refuseIf(
-                !quota.isReserved(live, user) && quota.usage(live, user).persistentRooms() >= max,
+                !quota.isReserved(live, user)
+                        && hasCreated(max, live, user, RoomMemoryAccounting.Usage::persistentRooms),
                 live,
                 user,
                 "an account may have " + max + " persistent rooms; destroy one first");
+    }
+
+    /** Returns whether a user has {@code max} rooms of a kind. Near that limit, the decision depends on which rooms the user has created. */
+    private boolean hasCreated(int max, LiveRoom live, Jid user, ToIntFunction<RoomMemoryAccounting.Usage> rooms) {
+        if (max - rooms.applyAsInt(quota.usage(live, user)) <= SessionLimits.DEFAULT.maxSessions()) {
+            // Each session has one change in flight, so the scan is not needed while there is room for all of them.
+            String table = RoomMemoryQuotaCalculator.CREATORS;
+            ReadSet.require(Precondition.Range.of(
+                    table,
+                    "",
+                    new RowFilter.FieldPrefix(0, user.bare().toString()),
+                    ReadSet.untracked(() -> tables.rows(table))));
+        }
+        return rooms.applyAsInt(quota.usage(live, user)) >= max;
     }
 
     /** Returns the configuration that new rooms start with. */

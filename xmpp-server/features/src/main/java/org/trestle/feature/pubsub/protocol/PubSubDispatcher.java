@@ -8,6 +8,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.feature.pubsub.model.PubSubConfig;
 import org.trestle.feature.pubsub.model.PubSubErrors;
 import org.trestle.feature.pubsub.model.PubSubLimits;
@@ -18,6 +20,7 @@ import org.trestle.feature.pubsub.store.PubSubIndexStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
@@ -73,13 +76,35 @@ public final class PubSubDispatcher {
                         request, service instanceof BareJid ? PubSubConfig.PEP_DEFAULT : PubSubConfig.SERVICE_DEFAULT));
             case "get options", "set options", "get default" -> throw PubSubErrors.unsupported("subscription-options");
             case "get subscriptions", "get affiliations" -> ownEntries(iq, request, service, loop);
-            default ->
-                runner.transact(
-                        iq,
-                        account(request, service),
-                        loop,
-                        transaction -> operate(new NodeRepository(transaction, service), request));
+            default -> transact(iq, request, service, loop, 1);
         };
+    }
+
+    /** Repeats a refused request if its node was created or deleted meanwhile, because another account then stores it. */
+    private CompletionStage<Optional<Element>> transact(
+            IqRequest iq, PubSubRequest request, Jid service, Executor loop, int attempt) throws StanzaErrorException {
+        BareJid account = account(request, service);
+        return runner.transact(
+                        iq, account, loop, transaction -> operate(new NodeRepository(transaction, service), request))
+                .exceptionallyComposeAsync(
+                        failure -> {
+                            try {
+                                return attempt < OptimisticUpdate.MAX_ATTEMPTS
+                                                && isAboutExistence(failure)
+                                                && !account.equals(account(request, service))
+                                        ? transact(iq, request, service, loop, attempt + 1)
+                                        : CompletableFuture.failedFuture(failure);
+                            } catch (StanzaErrorException refused) {
+                                return CompletableFuture.failedFuture(refused);
+                            }
+                        },
+                        loop);
+    }
+
+    private static boolean isAboutExistence(Throwable failure) {
+        return FailureCauses.cause(failure) instanceof StanzaErrorException refused
+                && Set.of(StanzaError.Condition.ITEM_NOT_FOUND, StanzaError.Condition.CONFLICT)
+                        .contains(refused.error().condition());
     }
 
     /**
