@@ -32,7 +32,7 @@ import org.trestle.auth.csv.TextDecoder;
  * files are decoded here, because the HOCON library understands only UTF-8 and line feeds.
  */
 final class HoconFile {
-    private static final int MAX_FILE_BYTES = 4 << 20;
+    static final int MAX_FILE_BYTES = 4 << 20;
     private static final int MAX_INCLUDE_DEPTH = 16;
     private static final Pattern LINE_END = Pattern.compile("\r+\n|[\r\u0085\u2028\u2029]");
 
@@ -97,6 +97,11 @@ final class HoconFile {
         } catch (IOException unreadable) {
             throw new ConfigurationException(file + ": this file cannot be read: " + unreadable.getMessage());
         }
+        return decode(file.toString(), bytes);
+    }
+
+    /** Returns the text of a file in any usual encoding, with line feeds as its line ends. */
+    static String decode(String file, byte[] bytes) throws ConfigurationException {
         if (bytes.length > MAX_FILE_BYTES) {
             throw new ConfigurationException(file + ": this file is larger than " + (MAX_FILE_BYTES >> 20)
                     + " MiB, which is too large for a configuration file");

@@ -20,6 +20,7 @@ final class HoconSyntaxCheck {
             Pattern.compile("\\$\\{\\??(\".*|[^.?$\\[\\]{:=,#\\\\][^$\\[\\]{:=,#\\\\]*(\\[])?(?<!\\.))}");
     private static final Pattern INCLUDE = Pattern.compile("include\\s+(\"|[a-z]+\\()");
     private static final int MAX_DEPTH = 64;
+    private static final int MAX_DOTS_IN_NAME = 8;
     private static final char END = '\0';
 
     /** A mistake, on a line that is counted from 1. */
@@ -42,6 +43,7 @@ final class HoconSyntaxCheck {
     }
 
     private final String text;
+    private final boolean selfContained;
     private int at;
     private int depth;
 
@@ -53,8 +55,12 @@ final class HoconSyntaxCheck {
      */
     private int misalignedBrace = -1;
 
-    private HoconSyntaxCheck(String text) {
+    /** The position of the latest line end between two options or items. */
+    private int lastLineEnd = -1;
+
+    private HoconSyntaxCheck(String text, boolean selfContained) {
         this.text = text;
+        this.selfContained = selfContained;
     }
 
     /**
@@ -63,8 +69,13 @@ final class HoconSyntaxCheck {
      * @param text has only line feeds as line ends, and no NUL
      */
     static @Nullable SyntaxError firstError(String text) {
+        return firstError(text, false);
+    }
+
+    /** @param selfContained whether includes and substitutions are mistakes too */
+    static @Nullable SyntaxError firstError(String text, boolean selfContained) {
         try {
-            new HoconSyntaxCheck(text).file();
+            new HoconSyntaxCheck(text, selfContained).file();
             return null;
         } catch (SyntaxError syntaxError) {
             return syntaxError;
@@ -105,7 +116,7 @@ final class HoconSyntaxCheck {
         if (open < 0) {
             throw syntaxError(at, "the } closes no section; remove it, or add the missing { above it");
         }
-        if (misalignedBrace < 0 && indentation(at) < indentation(open)) {
+        if (misalignedBrace < 0 && lastLineEnd > open && indentation(at) < indentation(open)) {
             misalignedBrace = open;
         }
         at++;
@@ -114,17 +125,27 @@ final class HoconSyntaxCheck {
     private void option() throws SyntaxError {
         int start = at;
         if (INCLUDE.matcher(text).region(at, text.length()).lookingAt()) {
+            if (selfContained) {
+                throw syntaxError(at, "this file cannot include others; copy their text into it");
+            }
             at += "include".length();
             value(start, -1);
             return;
         }
         name();
         skipLines();
+        if (selfContained && text.startsWith("+=", at)) {
+            throw syntaxError(at, "+= is not available in this file; write the whole list");
+        }
         if (peek() == '=' || peek() == ':' || text.startsWith("+=", at)) {
             at += peek() == '+' ? 2 : 1;
             skipLines();
         } else if (peek() != '{') {
-            throw syntaxError(start, "expected name = value, but there is no = after the name");
+            throw syntaxError(
+                    start,
+                    peek() == '@'
+                            ? "a name with @ must be enclosed in double quotes"
+                            : "expected name = value, but there is no = after the name");
         }
         if (endsValue()) {
             throw noValue(start);
@@ -146,9 +167,12 @@ final class HoconSyntaxCheck {
         if (peek() != '"' && !isUnquoted()) {
             throw syntaxError(at, "expected the name of an option, but found " + peek());
         }
+        int dots = 0;
         while (peek() == '"' || isUnquoted()) {
             if (peek() == '"') {
                 quoted();
+            } else if (selfContained && peek() == '.' && ++dots > MAX_DOTS_IN_NAME) {
+                throw syntaxError(start, "the name has too many dots; enclose it in double quotes");
             } else {
                 at++;
             }
@@ -174,11 +198,18 @@ final class HoconSyntaxCheck {
         if (++depth > MAX_DEPTH) {
             throw new SyntaxError(line(at), "sections and lists are nested too deeply", true);
         }
+        if (selfContained && (peek() == '\'' || TYPOGRAPHIC_QUOTES.indexOf(peek()) >= 0)) {
+            throw wrongQuote(at);
+        }
         while (!endsValue()) {
             int word = at;
             if (peek() == '"') {
                 quoted();
             } else if (text.startsWith("${", at)) {
+                if (selfContained) {
+                    throw syntaxError(
+                            at, "${…} is not available in this file; write the value, or { env = NAME } for a secret");
+                }
                 at = text.indexOf('}', at) + 1;
                 if (at == 0 || line(at - 1) != line(word)) {
                     throw syntaxError(word, "the ${ is never closed; add the missing }");
@@ -323,6 +354,7 @@ final class HoconSyntaxCheck {
     /** Skips whitespace, line ends and comments. */
     private void skipLines() {
         while (isBlank(peek()) || startsComment()) {
+            lastLineEnd = peek() == '\n' ? at : lastLineEnd;
             int end = startsComment() ? text.indexOf('\n', at) : at + 1;
             at = end < 0 ? text.length() : end;
         }

@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
  * Reads flags, times and sizes in any letter case and with the usual abbreviations, which the HOCON library refuses. An
  * invalid text causes an {@link IllegalArgumentException} or a {@code ConfigException}.
  */
-final class LenientValueParser {
+public final class LenientValueParser {
     private static final Pattern QUANTITY = Pattern.compile("(.*?)[\\s\\h]*(\\p{L}*)[\\s\\h]*");
 
     private LenientValueParser() {}
 
-    static boolean flag(String text) {
+    public static boolean flag(String text) {
         return switch (text.strip().toLowerCase(Locale.ROOT)) {
             case "true", "yes", "on", "1" -> true;
             case "false", "no", "off", "0" -> false;
@@ -24,7 +24,7 @@ final class LenientValueParser {
         };
     }
 
-    static Duration duration(String text) {
+    public static Duration duration(String text) {
         Matcher quantity = quantity(text);
         String unit = quantity.group(2).toLowerCase(Locale.ROOT);
         String standard = switch (unit) {
