@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.certificates.PkiCommands;
 import org.trestle.admin.ssh.SshCommands;
 import org.trestle.base.budget.Limit;
@@ -26,6 +27,7 @@ import org.trestle.feature.devices.UserAccessCommands;
 import org.trestle.feature.edge.admin.EdgeCapability;
 import org.trestle.feature.federation.admin.FederationCapability;
 import org.trestle.feature.gateway.GatewayCapability;
+import org.trestle.feature.groups.GroupSections;
 import org.trestle.feature.groups.GroupsCapability;
 import org.trestle.feature.invitation.InvitationCapability;
 import org.trestle.feature.jitsi.admin.JitsiCapability;
@@ -35,6 +37,7 @@ import org.trestle.feature.muc.admin.MucServiceCommands;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
 import org.trestle.feature.muc.admin.RoomCreationCommands;
 import org.trestle.feature.muc.admin.RoomModerationCommands;
+import org.trestle.feature.muc.admin.RoomSections;
 import org.trestle.feature.muc.admin.RoomsCapability;
 import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
@@ -69,12 +72,14 @@ import org.trestle.operations.diagnostics.support.SupportCommands;
 import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.sessions.SessionCommands;
+import org.trestle.operations.settings.SettingsCommands;
 import org.trestle.operations.sites.SiteCommands;
 import org.trestle.operations.store.PostgresCommands;
 import org.trestle.operations.store.StoreCommands;
 import org.trestle.operations.syslog.SyslogCapability;
 import org.trestle.operations.users.UserGrantCommands;
 import org.trestle.operations.users.UserSearchCommands;
+import org.trestle.operations.xmpp.AccountSections;
 import org.trestle.operations.xmpp.AdminCommands;
 import org.trestle.operations.xmpp.AnonymousLoginCommands;
 import org.trestle.operations.xmpp.CallBridgeCommands;
@@ -82,6 +87,7 @@ import org.trestle.operations.xmpp.DomainCommands;
 import org.trestle.operations.xmpp.OperatorCommands;
 import org.trestle.operations.xmpp.ReachCommands;
 import org.trestle.operations.xmpp.UserCommands;
+import org.trestle.operations.xmpp.XmppSections;
 import org.trestle.operations.xmpp.XmppSubsystem;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.console.CommandDefinition;
@@ -104,6 +110,7 @@ public final class Capabilities {
                             .provide(ClusterCertificates.class, core.runtime.cluster.certificates())),
             declaration(XmppFeatureCatalog.STANDARD),
             declaration(RoomsCapability.DECLARATION),
+            settings(() -> RoomSections.all(GroupSections::ownAffiliations)),
             subsystem(XmppSubsystem::definitions, (node, core) -> core.xmppSubsystem()),
             subsystem(
                     AlarmCommands::definitions,
@@ -120,6 +127,7 @@ public final class Capabilities {
             subsystem(
                     CallBridgeCommands::definitions,
                     (node, core) -> new CallBridgeCommands(node.cluster(), node.callBridges(), node.settings())),
+            settings(XmppSections::all),
             capability(GatewayCapability.DECLARATION, (node, core) -> GatewayCapability.install(node)),
             subsystem(
                     ClusterCommands::definitions,
@@ -172,6 +180,7 @@ public final class Capabilities {
                     OperatorCommands::definitions,
                     (node, core) -> new OperatorCommands(
                             node.cluster(), core.access.operators, node.accounts(), node.settings())),
+            settings(AccountSections::all),
             commands(
                     AnonymousLoginCommands::definitions,
                     (node, core) -> new AnonymousLoginCommands(node.cluster(), node.settings())),
@@ -197,6 +206,7 @@ public final class Capabilities {
             commands(
                     ArchiveEnableDisableCommands::definitions,
                     (node, core) -> new ArchiveEnableDisableCommands(node.cluster(), node.settings())),
+            settings(ArchiveEnableDisableCommands::settings),
             capability(
                     LdapCapability.DECLARATION,
                     (node, core) -> LdapCapability.install(node, core.sharedRosters, core.access.cleaner)),
@@ -223,6 +233,7 @@ public final class Capabilities {
 
             // Keys, certificates and the network.
             commands(ApiV1Commands::definitions, (node, core) -> new ApiV1Commands(node.cluster())),
+            settings(ApiV1Commands::settings),
             subsystem(SshCommands::definitions, (node, core) -> core.remote.sshCommands()),
             subsystem(PkiCommands::definitions, (node, core) -> new PkiCommands(node.settings(), core.pkiFiles)),
             subsystem(CertificateUsageCommands::definitions, (node, core) -> core.certificateUsageCommands()),
@@ -243,11 +254,14 @@ public final class Capabilities {
                     BackupScheduleCapability.DECLARATION,
                     (node, core) -> BackupScheduleCapability.install(node, core.backups, core.services.queryExecutor)),
             subsystem(StoreCommands::definitions, (node, core) -> core.store),
+            settings(StoreCommands::settings),
             subsystem(PostgresCommands::definitions, (node, core) -> core.postgresCommands()),
+            settings(PostgresCommands::settings),
             subsystem(MigrationCommands::definitions, (node, core) -> core.migrationCommands()),
             subsystem(PubSubCommands::definitions, (node, core) -> core.pubSubCommands()),
             capability(SiteDrainCommands.DECLARATION, (node, core) -> core.installDrains()),
             subsystem(SiteCommands::definitions, (node, core) -> core.siteCommands()),
+            settings(SiteCommands::settings),
             capability(
                     EdgeCapability.DECLARATION,
                     (node, core) ->
@@ -259,6 +273,7 @@ public final class Capabilities {
             capability(
                     SyslogCapability.DECLARATION,
                     (node, core) -> SyslogCapability.install(node, core.monitoring.logBuffer)),
+            capability(SettingsCommands.DECLARATION, (node, core) -> SettingsCommands.install(node, declarations())),
 
             // Diagnostics. The doctor and support bundles cover what is listed above them.
             subsystem(List::of, (node, core) -> core.monitoring.diagnosis.hostChecks()),
@@ -290,6 +305,11 @@ public final class Capabilities {
     /** Lists a capability that has no running parts other than its XMPP features. */
     private static Entry declaration(Capability declaration) {
         return new Entry(declaration, (node, core) -> {});
+    }
+
+    /** Lists the sections of the settings file for commands of the core. */
+    private static Entry settings(Supplier<List<SettingsSection<?>>> sections) {
+        return declaration(Capability.builder().settings(sections).build());
     }
 
     /** Lists a subsystem of the core, which declares nothing but its commands. */

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.manual.OptionReference;
 import org.trestle.admin.web.api.CommandRoute;
 import org.trestle.feature.apiv1.ApiV1Operation;
@@ -45,6 +46,12 @@ final class ReferencePagesTest {
                 and `--help`. The exit status is 0 on success and 1 on failure; with `--check`, 2 means that the node does not serve clients.
                 A `backup` command exits with 3 if it has done its work except for the items that it lists as missing.
                 An operator account with the role `audit` may run only the read-only commands, and may not use `--show-secrets`.
+
+                With `--json`, a failure has a `code` that never changes: `invalid`, `forbidden`, `missing`, `conflict` (as for something that exists already),
+                `busy` (try again), `unreachable` (the node did not answer) or `internal`. A command that is not read-only reports `changed` when it succeeds.
+                That is false if a setting had the value already, and true for an action such as a restart or a new password.
+                `--token-file`, `--ticket-file`, `--password-file`, `--shared-secret-file` and `--passcode-file` read the argument of that name from a file,
+                or with `-` from standard input.
 
                 A user's name without a domain is in the primary domain. Where a command takes a user or a domain, a word with a dot is
                 a domain unless an account has that name; a final dot, as in `spam.example.`, always makes it a domain.
@@ -73,6 +80,12 @@ final class ReferencePagesTest {
         } finally {
             node.close();
         }
+    }
+
+    @Test
+    void settings() throws IOException {
+        SettingsPage.generate(Capability.settingsOf(Capabilities.declarations()), Capabilities.commands())
+                .verify();
     }
 
     @Test
@@ -148,7 +161,7 @@ final class ReferencePagesTest {
                 A node reads its options from `/etc/trestle/trestle.conf`, or from the file given to `trestle run --config`. The syntax is HOCON:
                 `trestle.listen.client = 5222` and `trestle { listen { client = 5222 } }` are equivalent. Durations are written like `30 s` or
                 `5 min`, sizes like `256 KiB`, and lists like `["a", "b"]`; `null` means that the option is not set. Settings that the whole
-                cluster shares are changed with [commands](commands.md) instead.
+                cluster shares are changed with [commands](commands.md) or a [settings file](settings.md) instead.
 
                 The file may be in UTF-8 or UTF-16, with any line endings. Flags are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`.
                 The letter case of flags and units does not matter. Enclose a value in double quotes if it contains a character such as `:`, `@`

@@ -41,14 +41,20 @@ abstract class RunningNodeFixture {
 
     /** Starts a node whose ports for clients, components, the cluster and SSH begin at {@code base}. */
     static Node startNode(Path place, int base) throws Exception {
-        Path file = Files.writeString(place.resolve("node.conf"), """
+        return startNode(place, base, "");
+    }
+
+    static Node startNode(Path place, int base, String options) throws Exception {
+        Path file = Files.writeString(
+                place.resolve("node.conf"), """
                 trestle {
                   data = data
                   listen { address = 127.0.0.1, client = %d, component = %d, cluster = %d, web = null, ssh = %d }
                   turn.enabled = false
                   clients.plain-on-loopback = true
+                  %s
                 }
-                """.formatted(base, base + 1, base + 2, base + 3));
+                """.formatted(base, base + 1, base + 2, base + 3, options));
         return startAndAwaitReady(file);
     }
 

@@ -67,6 +67,14 @@ public final class OperatorAccountStore implements Credentials {
                                 .build())));
     }
 
+    public CompletionStage<Void> setRole(String name, Operator.Role role) {
+        return withExistingRow(
+                name,
+                row -> written(Change.of()
+                        .put(TABLE, row.key(), encode(role, decode(row).keys()), row.version())
+                        .build()));
+    }
+
     public CompletionStage<Void> del(String name) {
         return withExistingRow(
                 name,
@@ -99,14 +107,18 @@ public final class OperatorAccountStore implements Credentials {
 
     @Override
     public @Nullable ScramKeys keys(String name) {
+        return keys(tables, name);
+    }
+
+    public static @Nullable ScramKeys keys(Tables tables, String name) {
         Row row = tables.get(TABLE, name);
         return row == null ? null : decode(row).keys();
     }
 
-    /** Returns a text that changes with the password and with a new account of this name, or is empty without one. */
+    /** Returns a text that changes with the password and with a new account of this name, and is empty without an account that may make changes. */
     static String passwordVersion(Tables tables, String name) {
         Row row = tables.get(TABLE, name);
-        return row == null
+        return row == null || decode(row).role() == Operator.Role.AUDIT
                 ? ""
                 : HexFormat.of().formatHex(decode(row).keys().sha256().salt());
     }

@@ -290,6 +290,12 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         return row == null || status(jid).isBlocked(clock.instant()) ? null : keys(row);
     }
 
+    /** Returns the keys of an account even if it is blocked, so they must not be used for a login. */
+    public static @Nullable ScramKeys storedKeys(Tables tables, String jid) {
+        Row row = tables.get(TABLE, jid);
+        return row == null ? null : AccountRow.decode(row).keys();
+    }
+
     private ScramKeys keys(Row row) {
         return AlternateScramKeyStore.with(AccountRow.decode(row).keys(), tables, row.key());
     }

@@ -98,8 +98,8 @@ public final class GatewayStore {
         return exists(name)
                 ? failed(
                         ErrorCategory.CONFLICT,
-                        "component " + name + " exists already; to replace it, run \"xmpp component del " + name
-                                + "\" first")
+                        "component " + name + " exists already; to change its secret, run \"xmpp component set-secret "
+                                + name + "\"")
                 : changedMeanwhile(name);
     }
 

@@ -217,7 +217,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
                 ErrorCategory.CONFLICT,
                 "call bridge " + key + " exists already"
                         + (sameIsFine ? " with another secret" : ", on all nodes")
-                        + "; to replace it, type: xmpp callbridge del " + key);
+                        + "; to change the secret, type: xmpp callbridge set-secret " + key);
     }
 
     private @Nullable CallBridge ownerOf(String streamId, byte[] digest) {
@@ -303,5 +303,14 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
 
     private static <T> CompletionStage<T> failed(ErrorCategory category, String message) {
         return CompletableFuture.failedFuture(new CallBridgeException(category, message));
+    }
+
+    /** Returns the name of a call bridge or gateway in its stored form, or throws {@link IllegalArgumentException}. */
+    public static String checkedName(String name) {
+        String problem = nameProblem("component", name);
+        if (problem != null) {
+            throw new IllegalArgumentException(problem);
+        }
+        return name.toLowerCase(Locale.ROOT);
     }
 }

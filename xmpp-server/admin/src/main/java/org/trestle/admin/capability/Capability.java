@@ -1,6 +1,7 @@
 package org.trestle.admin.capability;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,6 +50,7 @@ public final class Capability {
     private final List<AccessSource> accessSources;
     private final Set<String> accessTables;
     private final List<StoredSecret> secrets;
+    private final Supplier<List<SettingsSection<?>>> settings;
     private final Supplier<List<Limit>> limits;
     private final Function<Tables, List<ReservedDomain>> reservedDomains;
 
@@ -64,6 +66,7 @@ public final class Capability {
         metrics = Map.copyOf(builder.metrics);
         alarms = List.copyOf(builder.alarms);
         limits = builder.limits;
+        settings = builder.settings;
         reservedDomains = builder.reservedDomains;
     }
 
@@ -100,6 +103,14 @@ public final class Capability {
     public static List<ReservedDomain> reservedDomains(List<Capability> capabilities, Tables tables) {
         return capabilities.stream()
                 .flatMap(capability -> capability.reservedDomains.apply(tables).stream())
+                .toList();
+    }
+
+    /** Returns the sections of the settings file, in the order in which they are applied. */
+    public static List<SettingsSection<?>> settingsOf(List<Capability> capabilities) {
+        return capabilities.stream()
+                .flatMap(capability -> capability.settings.get().stream())
+                .sorted(Comparator.comparing(SettingsSection::stage))
                 .toList();
     }
 
@@ -159,6 +170,7 @@ public final class Capability {
         private final Set<String> accessTables = new HashSet<>();
         private final List<StoredSecret> secrets = new ArrayList<>();
         private Supplier<List<Limit>> limits = List::of;
+        private Supplier<List<SettingsSection<?>>> settings = List::of;
         private Function<Tables, List<ReservedDomain>> reservedDomains = tables -> List.of();
 
         private Builder() {}
@@ -233,6 +245,15 @@ public final class Capability {
         /** Declares all budgets and rates, for the reference pages and the alarms. Like commands, they are loaded on demand. */
         public Builder limits(Supplier<List<Limit>> declared) {
             limits = declared;
+            return this;
+        }
+
+        /**
+         * Declares all sections of the settings file, which are loaded on demand. {@code SettingsCoverageTest} fails for a
+         * command, option or configuration table that no section covers and that is not excluded there.
+         */
+        public Builder settings(Supplier<List<SettingsSection<?>>> sections) {
+            settings = sections;
             return this;
         }
 

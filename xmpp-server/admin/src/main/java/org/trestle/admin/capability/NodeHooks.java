@@ -3,6 +3,7 @@ package org.trestle.admin.capability;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.trestle.admin.alarm.AlarmTracker;
@@ -32,6 +33,8 @@ public final class NodeHooks {
 
     private final List<Supplier<List<SiteService>>> siteServices = new CopyOnWriteArrayList<>();
     private volatile UserNameArguments userNames = new UserNameArguments(() -> null, jid -> false);
+    private volatile Function<String, ConsoleCommand.ChangeDetector> changeDetectors =
+            words -> ConsoleCommand.ChangeDetector.ALWAYS;
 
     /** @param shutdown receives the named resources that must be closed when the node stops */
     public NodeHooks(BiConsumer<String, AutoCloseable> shutdown) {
@@ -102,6 +105,11 @@ public final class NodeHooks {
         userNames = parser;
     }
 
+    /** Sets how each command, given by its words, finds out whether it has changed something. */
+    public void setChangeDetectors(Function<String, ConsoleCommand.ChangeDetector> detectors) {
+        changeDetectors = detectors;
+    }
+
     public List<Subsystem> subsystems() {
         return List.copyOf(subsystems);
     }
@@ -110,7 +118,8 @@ public final class NodeHooks {
     public List<ConsoleCommand<?>> commands() {
         return subsystems.stream()
                 .flatMap(subsystem -> subsystem.commands().stream())
-                .<ConsoleCommand<?>>map(userNames::applyTo)
+                .<ConsoleCommand<?>>map(
+                        command -> userNames.applyTo(command).with(changeDetectors.apply(command.words())))
                 .toList();
     }
 

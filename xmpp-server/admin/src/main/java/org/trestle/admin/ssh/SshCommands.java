@@ -9,6 +9,7 @@ import org.apache.sshd.common.config.keys.AuthorizedKeyEntry;
 import org.apache.sshd.common.config.keys.KeyUtils;
 import org.apache.sshd.common.config.keys.PublicKeyEntry;
 import org.apache.sshd.common.digest.BuiltinDigests;
+import org.trestle.admin.capability.SettingType;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.SshAccessStore;
@@ -51,6 +52,11 @@ public final class SshCommands implements Subsystem {
             KEY,
             key -> (key.fingerprint() + "  " + key.kind() + "  " + key.comment()).strip(),
             "no public keys; add one with \"user key add <name> <key-file>\"");
+
+    /** The type of a public key in the settings file. */
+    public static final SettingType PUBLIC_KEY = SettingType.of(
+                    "public key", line -> key(line).line())
+            .comparedBy(line -> key(line).fingerprint());
 
     private final Dependencies dependencies;
 

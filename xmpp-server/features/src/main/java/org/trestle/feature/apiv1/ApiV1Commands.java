@@ -2,6 +2,8 @@ package org.trestle.feature.apiv1;
 
 import java.util.List;
 import java.util.Locale;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -42,6 +44,14 @@ public final class ApiV1Commands {
                         "sets the page sizes of /api/v1; cisco: those of Cisco Meeting Server; uniform: 50 items",
                         STATUS,
                         ApiV1Commands::paging));
+    }
+
+    public static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.value(
+                        "api-paging",
+                        SettingType.choice(CISCO, UNIFORM),
+                        tables -> ClusterWideSetting.CISCO_PAGE_SIZES.isSet(tables) ? CISCO : UNIFORM)
+                .change("api paging <api-paging>"));
     }
 
     private Boolean status(ConsoleRequest request) {

@@ -14,6 +14,7 @@ public final class SocksCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature((earlier, parts) -> new BytestreamsFeature(parts))
             .commands(SocksCommands::definitions)
+            .settings(SocksCommands::settings)
             .table("socks-proxy", CONFIGURATION)
             .metric("socks.relayed", "Bytes that the SOCKS5 proxy has written to clients.")
             .limits(() -> List.of(SocksProxy.SOCKS_CONNECTIONS))

@@ -4,6 +4,8 @@ import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -79,20 +81,50 @@ public final class SocksCommands implements Subsystem {
                         SocksCommands::address));
     }
 
+    static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.<ProxySettingsStore.Settings>single(
+                        "socks", node -> new ProxySettingsStore(node.cluster().tables()).get())
+                .storedIn("socks-proxy")
+                .field("enabled", SettingType.FLAG, ProxySettingsStore.Settings::enabled)
+                .field(
+                        "host",
+                        SettingType.of("host", SocksCommands::host).orNone(),
+                        proxy ->
+                                proxy.address() == null ? null : proxy.address().host())
+                .field(
+                        "port",
+                        SettingType.number(1, 65535),
+                        proxy ->
+                                proxy.address() == null ? null : proxy.address().port())
+                .check(proxy -> {
+                    if (proxy.gives("port") && proxy.text("host").isEmpty()) {
+                        throw new ConsoleException("a port needs a host");
+                    }
+                })
+                .change("xmpp socks address none")
+                .when("host", "")
+                .change("xmpp socks address <host> <port>")
+                .toggle("enabled", "xmpp socks enable", "xmpp socks disable"));
+    }
+
     private Confirmation enable(boolean on) throws ConsoleException {
         return save(new ProxySettingsStore.Settings(on, proxy.settings.get().address()));
     }
 
-    private Confirmation address(ConsoleRequest request) throws ConsoleException {
-        String host = IdnConverter.host(request.argument(0).strip())
-                .toLowerCase(Locale.ROOT)
-                .replaceFirst("^\\[(.*)]$", "$1");
-        String port = request.argumentOrNull(1);
+    private static String host(String typed) throws ConsoleException {
+        String host = IdnConverter.host(typed.strip()).toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*)]$", "$1");
+
         if (!NetUtil.isValidIpV6Address(host) && !host.matches("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")) {
             throw new ConsoleException(
-                    "\"" + request.argument(0)
+                    "\"" + typed
                             + "\" is not a host name or address, such as xmpp.example.com; give the port as a separate argument");
         }
+        return host;
+    }
+
+    private Confirmation address(ConsoleRequest request) throws ConsoleException {
+        String host = host(request.argument(0));
+        String port = request.argumentOrNull(1);
         return save(new ProxySettingsStore.Settings(
                 proxy.settings.get().enabled(),
                 request.isNone()

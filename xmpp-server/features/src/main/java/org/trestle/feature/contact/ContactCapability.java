@@ -8,6 +8,7 @@ public final class ContactCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature(ContactFeature::new)
             .commands(ContactCommands::definitions)
+            .settings(ContactCommands::settings)
             .build();
 
     private ContactCapability() {}

@@ -5,7 +5,10 @@ import java.net.URISyntaxException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Tables;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -56,6 +59,23 @@ final class ContactCommands {
                         "lists the published contact addresses",
                         CONTACTS,
                         ContactCommands::contacts));
+    }
+
+    static List<SettingsSection<?>> settings() {
+        SettingType addresses = SettingType.of("URI", address -> {
+                    check(address);
+                    return address;
+                })
+                .list();
+        SettingsSection<Tables> contact =
+                SettingsSection.single("contact", node -> node.cluster().tables());
+        for (String role : ContactFeature.ROLES) {
+            contact.field(role, addresses, ContactFeature.addresses(role)::get)
+                    .change("xmpp contact del " + role)
+                    .when(role, "")
+                    .change("xmpp contact set " + role + " <" + role + ">");
+        }
+        return List.of(contact);
     }
 
     private Confirmation setContact(ConsoleRequest request) throws ConsoleException {

@@ -3,6 +3,7 @@ package org.trestle.feature.domains;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.auth.callbridge.CallBridges;
@@ -77,5 +78,27 @@ public final class DomainArguments {
                                 + address + "\" first");
             }
         }
+    }
+
+    /** Rejects a call bridge or gateway of a settings file whose name is in {@code otherSection} too, or whose address is in use. */
+    public static void checkComponent(SettingsSection.Draft<?> entry, String otherSection) throws ConsoleException {
+        if (entry.stored() != null) {
+            return;
+        }
+        if (entry.declares(otherSection, entry.name())
+                || entry.node().callBridges().componentNames().contains(entry.name())) {
+            throw new ConsoleException(
+                    "this name is in use in " + otherSection + "; \"xmpp component convert\" moves an existing entry");
+        }
+        String address = entry.name() + "." + entry.text("domain", "", "domain");
+        if (entry.declares("domains", address) || hostsRooms(entry, address)) {
+            throw new ConsoleException(address + " is a domain or a MUC service; choose another name");
+        }
+    }
+
+    /** Returns whether a domain is a MUC service once the settings file of this entry has been applied. */
+    public static boolean hostsRooms(SettingsSection.Draft<?> entry, String domain) {
+        String enabled = entry.text("room-services", domain, "enabled");
+        return enabled.isEmpty() ? entry.declares("room-services", domain) : Boolean.parseBoolean(enabled);
     }
 }

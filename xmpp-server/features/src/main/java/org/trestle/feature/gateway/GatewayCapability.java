@@ -8,6 +8,7 @@ public final class GatewayCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature(PrivilegeFeature::new)
             .commands(GatewayCommands::definitions)
+            .settings(GatewayCommands::settings)
             .build();
 
     private GatewayCapability() {}

@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.Gateway;
 import org.trestle.auth.callbridge.GatewayPrivilege;
@@ -98,6 +100,13 @@ final class GatewayCommands {
                         "adds a gateway or another component that is not a call bridge; generates its secret if no file is given",
                         FIELDS,
                         GatewayCommands::add),
+                CommandDefinition.needing(
+                        SECRET_FILE,
+                        CommandDefinition.transaction(
+                                "xmpp component set-secret",
+                                "<name> [--secret-file FILE]",
+                                "changes the secret of a component, which must then reconnect; keeps its privileges",
+                                GatewayCommands::setSecret)),
                 CommandDefinition.transaction(
                         "xmpp component convert",
                         "<name> [--to-callbridge]",
@@ -131,19 +140,53 @@ final class GatewayCommands {
                         GatewayCommands::list));
     }
 
+    /** A component is never pruned, because its deletion ends the users' subscriptions to its contacts. */
+    static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.<Gateway>named(
+                        "components",
+                        SettingType.COMPONENT_NAME,
+                        node -> SettingsSection.View.of(
+                                node.callBridges().gateways().list(), Gateway::name))
+                .storedIn(GatewayStore.TABLE)
+                .field(
+                        "secret",
+                        SettingType.COMPONENT_SECRET,
+                        gateway -> gateway.secret().reveal())
+                .field("privileges", SettingType.choice(PRIVILEGES.split(", ")).list(), Gateway::privilegeNames)
+                .field("federation", SettingType.FLAG, Gateway::federated)
+                .check(gateway -> DomainArguments.checkComponent(gateway, "call-bridges"))
+                .add("xmpp component add <>")
+                .change("xmpp component set-secret <>")
+                .addItems("xmpp component grant <> <privileges>")
+                .removeItems("xmpp component withdraw <> <privileges>")
+                .toggle("federation", "xmpp component federation <> enable", "xmpp component federation <> disable"));
+    }
+
     private View add(ConsoleRequest request) throws ConsoleException, IOException {
         requireUpgradedCluster();
         boolean generated = request.option(SECRET_FILE) == null;
-        Secret secret;
+        Secret secret = generated ? Secret.random(random) : secret(request);
+        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
+        return view(Await.appliedEverywhere(cluster, gateways.add(request.argument(0), secret)), generated);
+    }
+
+    private static Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
         try {
-            secret = generated
-                    ? Secret.random(random)
-                    : Secret.of(request.secret(SECRET_FILE, "component secret", false));
+            return Secret.of(request.secret(SECRET_FILE, "component secret", false));
         } catch (IllegalArgumentException unusable) {
             throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
         }
-        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
-        return view(Await.appliedEverywhere(cluster, gateways.add(request.argument(0), secret)), generated);
+    }
+
+    private Confirmation setSecret(ConsoleRequest request) throws ConsoleException, IOException {
+        Secret secret = secret(request);
+        Gateway gateway = Await.appliedEverywhere(
+                cluster,
+                gateways.update(
+                        request.argument(0),
+                        old -> new Gateway(old.name(), secret, old.privileges(), old.federated())));
+        return Confirmation.of(
+                "component " + gateway.name() + " has the secret with the fingerprint " + gateway.fingerprint());
     }
 
     private Confirmation convert(ConsoleRequest request) throws ConsoleException {

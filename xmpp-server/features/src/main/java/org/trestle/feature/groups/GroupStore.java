@@ -373,7 +373,7 @@ public final class GroupStore {
         return name;
     }
 
-    private static String checkedDescription(String typed) throws AccountException {
+    static String checkedDescription(String typed) throws AccountException {
         if (!isText(typed, MAX_DESCRIPTION_CHARS)) {
             throw new AccountException("the description of a group has at most " + MAX_DESCRIPTION_CHARS
                     + " characters and no control character; nothing was changed");

@@ -17,6 +17,7 @@ public final class GroupsCapability {
                     Capability.find(earlier, MucFeature.class), Capability.find(earlier, PubSubFeature.class)))
             .featureAfter(RosterFeature.class, GroupRostersFeature::new)
             .commands(GroupCommands::definitions)
+            .settings(GroupSections::all)
             .table(GroupStore.TABLE, CONFIGURATION)
             .table(GroupStore.NAMES, CONFIGURATION)
             .table(Membership.TABLE, CONFIGURATION)

@@ -29,6 +29,7 @@ public final class InvitationCapability {
                     Capability.find(earlier, RegisterFeature.class),
                     parts))
             .commands(InvitationCommands::definitions)
+            .settings(InvitationCommands::settings)
             .table(InvitationStore.TABLE, LIVE_STATE)
             .table(InvitationStore.ACCOUNTS, LIVE_STATE)
             .access(InvitationCapability::grantsOf, InvitationStore.TABLE, InvitationStore.ACCOUNTS)

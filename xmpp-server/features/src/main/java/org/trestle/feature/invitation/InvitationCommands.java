@@ -11,6 +11,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AdministratorCredential;
@@ -168,6 +170,14 @@ final class InvitationCommands {
                         "sets who may invite new users from an XMPP client; every user may invite contacts",
                         POLICY,
                         InvitationCommands::setPolicy));
+    }
+
+    static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.value(
+                        "invite-policy",
+                        SettingType.choice("admins", "users"),
+                        tables -> InvitationStore.USERS_MAY_INVITE.isSet(tables) ? "users" : "admins")
+                .change("xmpp invite policy set <invite-policy>"));
     }
 
     private Created add(ConsoleRequest request) throws ConsoleException {

@@ -18,6 +18,7 @@ import org.trestle.feature.pubsub.AccountPepDataAccess;
 public final class LdapCapability {
     public static final Capability DECLARATION = Capability.builder()
             .commands(LdapCommands::definitions)
+            .settings(LdapSections::all)
             .table("ldap-sources", CONFIGURATION)
             .table("of-account.ldap-entry", CONFIGURATION)
             .table("of-account.ldap-profile", DURABLE_STATE)

@@ -1,6 +1,7 @@
 package org.trestle.feature.mam;
 
 import java.util.List;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
@@ -47,6 +48,14 @@ public final class ArchiveEnableDisableCommands {
                         "",
                         "stops archiving messages, and hides the archives from clients",
                         (commands, request) -> commands.turnOff()));
+    }
+
+    public static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.flag(
+                "archive",
+                tables -> !ClusterWideSetting.ARCHIVES_OFF.isSet(tables),
+                "xmpp archive on",
+                "xmpp archive off"));
     }
 
     private Status show(ConsoleRequest request) {

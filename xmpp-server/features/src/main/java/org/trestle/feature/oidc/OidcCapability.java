@@ -23,6 +23,7 @@ public final class OidcCapability {
     public static final Capability DECLARATION = Capability.builder()
             .commands(OidcCommands::definitions)
             .commands(LinkedAccountCommands::definitions)
+            .settings(OidcSections::all)
             .table(OidcSettingsStore.TABLE, CONFIGURATION)
             .table(GrantStore.TABLE, DURABLE_STATE)
             .secret(StoredSecret.of(

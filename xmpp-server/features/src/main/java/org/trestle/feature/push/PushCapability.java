@@ -14,6 +14,7 @@ public final class PushCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature(PushFeature::new)
             .commands(PushCommands::definitions)
+            .settings(PushCommands::settings)
             .table(PushRegistrationStore.TABLE, DURABLE_STATE)
             .secret(StoredSecret.of(
                     "push-secrets",

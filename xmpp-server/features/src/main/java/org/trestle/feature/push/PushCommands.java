@@ -1,6 +1,7 @@
 package org.trestle.feature.push;
 
 import java.util.List;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -40,6 +41,11 @@ final class PushCommands {
                         "",
                         "omits the sender and the text from push notifications",
                         (commands, request) -> commands.include(false)));
+    }
+
+    static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.flag(
+                "push-content", PushPublisher.CONTENT::isSet, "xmpp push content enable", "xmpp push content disable"));
     }
 
     private boolean show(ConsoleRequest request) {

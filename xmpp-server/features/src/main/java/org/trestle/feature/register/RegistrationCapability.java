@@ -9,6 +9,7 @@ public final class RegistrationCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature(RegisterFeature::new)
             .commands(RegistrationCommands::definitions)
+            .settings(RegistrationCommands::settings)
             .metric("xmpp.registration.refused", "In-band registrations refused by the rate limit.")
             .limits(() -> List.of(RegisterFeature.REGISTRATIONS))
             .build();

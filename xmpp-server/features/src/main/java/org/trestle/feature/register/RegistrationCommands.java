@@ -1,6 +1,7 @@
 package org.trestle.feature.register;
 
 import java.util.List;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -40,6 +41,14 @@ final class RegistrationCommands {
                         "",
                         "disables in-band registration",
                         (commands, request) -> commands.registration(false)));
+    }
+
+    static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.flag(
+                "registration",
+                RegisterFeature.ENABLED::isSet,
+                "xmpp registration enable",
+                "xmpp registration disable"));
     }
 
     private boolean show(ConsoleRequest request) {

@@ -11,6 +11,7 @@ public final class SpamCapability {
     public static final Capability DECLARATION = Capability.builder()
             .featureAfter(BlockingFeature.class, SpamReportFeature::new)
             .commands(SpamCommands::definitions)
+            .settings(SpamCommands::settings)
             .table(SpamReportStore.TABLE, DURABLE_STATE)
             .table(CorrespondentStore.TABLE, DURABLE_STATE)
             .metric(SpamReportFeature.REPORTS_METER, "Spam and abuse reports that users have sent.")

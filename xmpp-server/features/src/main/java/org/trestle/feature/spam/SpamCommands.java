@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
@@ -108,6 +110,14 @@ public final class SpamCommands {
                         "<who>",
                         "sets which strangers may send messages to users: everyone (the default), local (this server's accounts) or nobody",
                         SpamCommands::allow));
+    }
+
+    static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.value(
+                        "strangers",
+                        SettingType.choice("everyone", "local", "nobody"),
+                        tables -> StrangerPolicy.current(tables).word())
+                .change("xmpp spam strangers allow <strangers>"));
     }
 
     private List<Entry> entries() {

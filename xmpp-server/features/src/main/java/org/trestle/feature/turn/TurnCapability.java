@@ -17,6 +17,7 @@ import org.trestle.runtime.relay.RelayHeapLimit;
 public final class TurnCapability {
     public static final Capability DECLARATION = Capability.builder()
             .commands(TurnSubsystem::definitions)
+            .settings(TurnSections::all)
             .table("turn-users", CONFIGURATION)
             .table("turn-keys", CONFIGURATION)
             .table(".turn-keys", CONFIGURATION)

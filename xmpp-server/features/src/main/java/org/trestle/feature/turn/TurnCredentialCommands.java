@@ -42,8 +42,8 @@ public final class TurnCredentialCommands {
      */
     private static final int MAX_NAME_BYTES = StaticUser.MAX_NAME_BYTES - 32;
 
-    private static final Duration MIN_LIFETIME = Duration.ofMinutes(1);
-    private static final Duration MAX_LIFETIME = Duration.ofDays(30);
+    static final Duration MIN_LIFETIME = Duration.ofMinutes(1);
+    static final Duration MAX_LIFETIME = Duration.ofDays(30);
 
     private record IssuedWithRealm(IssuedCredentials issued, String realm) {}
 
@@ -160,7 +160,7 @@ public final class TurnCredentialCommands {
         return Confirmation.of("user " + request.argument(0) + " may use the relays");
     }
 
-    private static StaticUser user(String name, String password) throws ConsoleException {
+    static StaticUser user(String name, String password) throws ConsoleException {
         if (name.isBlank() || password.isEmpty()) {
             throw new ConsoleException("a user needs a name and a password; nothing was changed");
         }
@@ -190,11 +190,9 @@ public final class TurnCredentialCommands {
     }
 
     private String rotated(@org.jspecify.annotations.Nullable String secret) throws ConsoleException {
-        if (secret != null && secret.length() < TurnRestSharedSecret.MIN_SECRET_LENGTH) {
-            throw new ConsoleException("the key is too short; at least " + TurnRestSharedSecret.MIN_SECRET_LENGTH
-                    + " characters; nothing was changed");
-        }
-        TurnRestSharedSecret key = Await.appliedEverywhere(cluster, shared().rotate(secret, turn.now()));
+
+        TurnRestSharedSecret key = Await.appliedEverywhere(
+                cluster, shared().rotate(secret == null ? null : checkedKey(secret), turn.now()));
         List<String> others = shared().credentials().keys().stream()
                 .filter(other -> other.valid() && other.epoch() != key.epoch())
                 .map(other -> Integer.toString(other.epoch()))
@@ -323,7 +321,7 @@ public final class TurnCredentialCommands {
         return "; the realm has changed, so all relays restart, which ends their allocations";
     }
 
-    private static String checkedRealm(String realm) throws ConsoleException {
+    static String checkedRealm(String realm) throws ConsoleException {
         int octets = realm.getBytes(StandardCharsets.UTF_8).length;
         if (!realm.equals(TerminalEscaper.of(realm)) || realm.isBlank()) {
             throw new ConsoleException("the realm is empty or contains unprintable characters; nothing was changed");
@@ -335,5 +333,13 @@ public final class TurnCredentialCommands {
                             + "was changed");
         }
         return realm;
+    }
+
+    static String checkedKey(String secret) throws ConsoleException {
+        if (secret.length() < TurnRestSharedSecret.MIN_SECRET_LENGTH) {
+            throw new ConsoleException("the key is too short; at least " + TurnRestSharedSecret.MIN_SECRET_LENGTH
+                    + " characters; nothing was changed");
+        }
+        return secret;
     }
 }

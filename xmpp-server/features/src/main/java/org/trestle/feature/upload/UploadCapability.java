@@ -24,6 +24,7 @@ public final class UploadCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature((earlier, parts) -> new UploadFeature(parts))
             .commands(UploadCommands::definitions)
+            .settings(UploadSections::all)
             .table("upload-policy", CONFIGURATION)
             // A rollback must not disconnect the bucket that holds the uploaded files.
             .table("upload-bucket", DURABLE_STATE)

@@ -48,10 +48,10 @@ public final class UploadCommands implements Subsystem {
      * The highest file size limit that an operator can set. A file is stored in S3 with a single request, which S3
      * limits to 5 GB.
      */
-    private static final long MAX_FILE_BYTES = 4L << 30;
+    static final long MAX_FILE_BYTES = 4L << 30;
 
-    private static final long MAX_QUOTA_BYTES = 1L << 50;
-    private static final int MAX_RETENTION_DAYS = 36_500;
+    static final long MAX_QUOTA_BYTES = 1L << 50;
+    static final int MAX_RETENTION_DAYS = 36_500;
     private static final Pattern URL = Pattern.compile(
             "https://([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\\[[0-9a-f:.]{2,45}])(:(?<port>[1-9]\\d{0,4}))?");
 
@@ -229,20 +229,18 @@ public final class UploadCommands implements Subsystem {
         return Confirmation.of("uploads are " + Objects.requireNonNullElse(uploads.whyNotOffered(), "enabled"));
     }
 
-    private Confirmation url(ConsoleRequest request) throws ConsoleException {
-        String url = request.isNone()
-                ? ""
-                : IdnConverter.url(request.argument(0).strip())
-                        .toLowerCase(Locale.ROOT)
-                        .replaceFirst("(/upload)?/*$", "");
+    static String parseUrl(String typed) throws ConsoleException {
+        String url = IdnConverter.url(typed.strip()).toLowerCase(Locale.ROOT).replaceFirst("(/upload)?/*$", "");
         Matcher parts = URL.matcher(url);
-        if (!request.isNone()
-                && (!parts.matches()
-                        || (parts.group("port") != null && Integer.parseInt(parts.group("port")) > 65535))) {
+        if (!parts.matches() || (parts.group("port") != null && Integer.parseInt(parts.group("port")) > 65535)) {
             throw new ConsoleException(
                     "the URL must be an HTTPS address without a path, such as https://files.example.com or https://example.com:8443");
         }
-        save(uploads.settings.policy().withUrl(url));
+        return url;
+    }
+
+    private Confirmation url(ConsoleRequest request) throws ConsoleException {
+        save(uploads.settings.policy().withUrl(request.isNone() ? "" : parseUrl(request.argument(0))));
         String origin = uploads.origin();
         return Confirmation.of(
                 origin == null
@@ -287,7 +285,11 @@ public final class UploadCommands implements Subsystem {
 
     private static long size(ConsoleRequest request, String option, long fallback, long max) throws ConsoleException {
         String text = request.option(option);
-        long bytes = text == null ? fallback : ByteSizeFormat.parse(option, text);
+        return text == null ? fallback : size(option, text, max);
+    }
+
+    static long size(String option, String text, long max) throws ConsoleException {
+        long bytes = ByteSizeFormat.parse(option, text);
         if (bytes > max) {
             throw new ConsoleException(option + " must be at most " + ByteSizeFormat.format(max));
         }

@@ -10,6 +10,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
@@ -28,6 +31,7 @@ import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.DrainingSites;
 
 /** The {@code site} commands, except those that drain a site, and the doctor's checks of the sites. */
@@ -107,6 +111,26 @@ public final class SiteCommands implements Subsystem {
                         SiteCommands::forget));
     }
 
+    public static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.<Cluster>single("sites", NodeContext::cluster)
+                .storedIn(ClusterWideSetting.TABLE, "cluster")
+                .field(
+                        "prefer",
+                        SettingType.TEXT.orNone(),
+                        cluster -> cluster.sites().preferred())
+                .field(
+                        "redundancy",
+                        SettingType.choice("required", "optional"),
+                        cluster -> SiteAlarms.REDUNDANCY_OPTIONAL.isSet(cluster.tables()) ? "optional" : "required")
+                .check(sites -> {
+                    if (!sites.text("prefer").isEmpty()) {
+                        requireServers(sites.node().cluster(), sites.text("prefer"));
+                    }
+                })
+                .change("site prefer <prefer>")
+                .change("site redundancy <redundancy>"));
+    }
+
     private SiteReport status(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         ClusterStatus status = cluster.status();
@@ -125,6 +149,12 @@ public final class SiteCommands implements Subsystem {
             return Confirmation.of("any site may have the leader");
         }
         String label = request.argument(0);
+        requireServers(cluster, label);
+        Await.appliedEverywhere(cluster, cluster.sites().prefer(label));
+        return Confirmation.of("the leader moves to site " + label + " whenever a node there can lead");
+    }
+
+    private static void requireServers(Cluster cluster, String label) throws ConsoleException {
         List<String> known = Site.of(cluster.status()).stream()
                 .filter(Site::hasServers)
                 .map(Site::label)
@@ -137,8 +167,6 @@ public final class SiteCommands implements Subsystem {
                                     ? "the option trestle.site gives a node its site"
                                     : "sites: " + String.join(", ", known)));
         }
-        Await.appliedEverywhere(cluster, cluster.sites().prefer(label));
-        return Confirmation.of("the leader moves to site " + label + " whenever a node there can lead");
     }
 
     private Confirmation redundancy(ConsoleRequest request) throws ConsoleException {

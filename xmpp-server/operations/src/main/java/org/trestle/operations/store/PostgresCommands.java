@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -143,6 +145,31 @@ public final class PostgresCommands implements Subsystem {
                         "disconnects the archives' database, and leaves its tables in place",
                         (commands, request) -> DestructiveOperationLock.run(
                                 commands.cluster, "xmpp store postgres disable", () -> commands.disable(request))));
+    }
+
+    public static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.<PostgresSettings>single(
+                        "postgres", node -> PostgresSettings.of(node.cluster().tables()))
+                .storedIn("store-database")
+                .field(
+                        "url",
+                        SettingType.of(
+                                        "URL",
+                                        text -> PostgresLocation.of(text, "any", "")
+                                                .url())
+                                .required(),
+                        database -> database.location().url())
+                .field(
+                        "user",
+                        SettingType.TEXT.required(),
+                        database -> database.location().user())
+                .field(
+                        "password",
+                        SettingType.SECRET.required(),
+                        database -> database.location().password())
+                .field("keep-days", SettingType.number(0, MAX_KEEP_DAYS), PostgresSettings::keepDays)
+                .put("xmpp store postgres enable <url> <user>")
+                .remove("xmpp store postgres disable"));
     }
 
     private Status status() {

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.console.Await;
@@ -100,6 +102,24 @@ public final class StoreCommands implements Subsystem {
                         "copies this node's store from the other members; with --accept-loss it keeps what is readable if none has a complete copy",
                         Confirmation.FIELDS,
                         (commands, request) -> commands.repair.rebuild(request)));
+    }
+
+    public static List<SettingsSection<?>> settings() {
+        return List.of(SettingsSection.<StoreLimits>single(
+                        "store", node -> StoreLimits.of(node.cluster().tables()))
+                .storedIn("store-limits")
+                .field(
+                        "retention",
+                        SettingType.number(1, MAX_RETENTION_DAYS).unsetBy(OFF),
+                        limits -> limits.retentionDays() == 0 ? null : limits.retentionDays())
+                .field("archive", SettingType.SIZE, limits -> ByteSizeFormat.formatExactly(limits.archiveBytes()))
+                .field("profile", SettingType.SIZE, limits -> ByteSizeFormat.formatExactly(limits.keyedBytes()))
+                .field(
+                        "total",
+                        SettingType.SIZE.unsetBy(OFF),
+                        limits -> limits.totalBytes() == 0 ? null : ByteSizeFormat.formatExactly(limits.totalBytes()))
+                .field("reserve", SettingType.SIZE, limits -> ByteSizeFormat.formatExactly(limits.reserveBytes()))
+                .change("xmpp store limits"));
     }
 
     private List<MemberReplicaHealth> survey() throws ConsoleException {

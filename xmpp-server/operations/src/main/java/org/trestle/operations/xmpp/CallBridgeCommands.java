@@ -9,6 +9,7 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.Secret;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
@@ -88,6 +89,13 @@ public final class CallBridgeCommands implements Subsystem {
                                 "<name> [--secret-file FILE]",
                                 "adds a call bridge with an existing secret; prompts for it if no file is given",
                                 CallBridgeCommands::addSecret)),
+                CommandDefinition.needing(
+                        SECRET_FILE,
+                        CommandDefinition.transaction(
+                                "xmpp callbridge set-secret",
+                                "<name> [--secret-file FILE]",
+                                "changes the secret of a call bridge, which must then reconnect; keeps its rights",
+                                CallBridgeCommands::setSecret)),
                 CommandDefinition.transaction(
                         "xmpp callbridge del",
                         "<name>",
@@ -117,16 +125,34 @@ public final class CallBridgeCommands implements Subsystem {
         return view(bridge, true, false);
     }
 
-    private Confirmation addSecret(ConsoleRequest request) throws ConsoleException, IOException {
+    private static Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
         String text = request.secret(SECRET_FILE, "callbridge secret", false);
-        Secret secret;
         try {
-            secret = Secret.of(text);
+            return Secret.of(text);
         } catch (IllegalArgumentException unusable) {
             throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
         }
+    }
+
+    private Confirmation addSecret(ConsoleRequest request) throws ConsoleException, IOException {
+        Secret secret = secret(request);
         DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
-        CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.addSecret(request.argument(0), secret));
+        return confirmSecret(Await.appliedEverywhere(cluster, callBridges.addSecret(request.argument(0), secret)));
+    }
+
+    private Confirmation setSecret(ConsoleRequest request) throws ConsoleException, IOException {
+        ReadBarrier.require(cluster);
+        if (callBridges.find(request.argument(0)) == null) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    "there is no call bridge " + request.argument(0)
+                            + "; \"xmpp callbridge list\" shows the call bridges");
+        }
+        return confirmSecret(
+                Await.appliedEverywhere(cluster, callBridges.replaceSecret(request.argument(0), secret(request))));
+    }
+
+    private static Confirmation confirmSecret(CallBridge bridge) {
         return Confirmation.of(
                 "callbridge " + bridge.name() + " has the secret with the fingerprint " + bridge.fingerprint());
     }

@@ -65,6 +65,11 @@ public final class OperatorCommands {
                                 "changes the password of an operator account",
                                 OperatorCommands::passwd)),
                 CommandDefinition.change(
+                        "user role",
+                        "<name> <admin|audit|api>",
+                        "changes the role of an operator account",
+                        OperatorCommands::setRole),
+                CommandDefinition.change(
                         "user del",
                         "<name>",
                         "removes an operator account and ends its sessions",
@@ -126,6 +131,13 @@ public final class OperatorCommands {
         String password = request.secret(PASSWORD_FILE, "password", true);
         Await.appliedEverywhere(cluster, operators.passwd(name, password));
         return Confirmation.of("password of user " + name + " changed");
+    }
+
+    private Confirmation setRole(ConsoleRequest request) throws ConsoleException {
+        String name = name(request);
+        Operator.Role role = role(request.argument(1));
+        Await.appliedEverywhere(cluster, operators.setRole(name, role));
+        return Confirmation.of("user " + name + " has the role " + role.label());
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {

@@ -97,14 +97,18 @@ public final class ReachCommands {
         return opened.list();
     }
 
-    private Entry parse(ConsoleRequest request) throws ConsoleException {
-        Jid address = Jid.parse(request.argument(1));
+    static String parseAddress(String typed) throws ConsoleException {
+        Jid address = Jid.parse(typed);
         if (address == null || address.resource() != null) {
             throw new ConsoleException(
-                    "\"" + request.argument(1)
+                    "\"" + typed
                             + "\" is not an address such as conference.example.com or help@conference.example.com, nor relays or all");
         }
-        Entry entry = new Entry(DomainArguments.canonical(request.argument(0)), address.toString());
+        return address.toString();
+    }
+
+    private Entry parse(ConsoleRequest request) throws ConsoleException {
+        Entry entry = new Entry(DomainArguments.canonical(request.argument(0)), parseAddress(request.argument(1)));
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         return entry;
     }

@@ -36,7 +36,7 @@ public final class XmppCommands {
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final int CLIENT_PORT = 5222;
-    private static final int MAX_MOTD_CHARS = 2000;
+    static final int MAX_MOTD_CHARS = 2000;
 
     private record Configuration(
             boolean enabled,
@@ -203,7 +203,7 @@ public final class XmppCommands {
                 max == null ? xmpp.maxSessions() : max);
     }
 
-    private static String limit(int max) {
+    static String limit(int max) {
         return max == UNLIMITED ? "unlimited" : String.valueOf(max);
     }
 
@@ -313,7 +313,7 @@ public final class XmppCommands {
             Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.MAX_SESSIONS, null));
             return Confirmation.of("Max sessions per user: " + xmpp.maxSessions() + ", as configured");
         }
-        int max = word.equalsIgnoreCase("unlimited") ? UNLIMITED : number(word);
+        int max = parseLimit(word);
         Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.MAX_SESSIONS, max));
         return Confirmation.of("Max sessions per user: " + limit(max));
     }
@@ -346,6 +346,10 @@ public final class XmppCommands {
         }
         xmpp.drain(host);
         return Confirmation.of("this node redirects its clients to " + host + " until you run \"xmpp drain off\"");
+    }
+
+    static int parseLimit(String word) throws ConsoleException {
+        return word.equalsIgnoreCase("unlimited") ? UNLIMITED : number(word);
     }
 
     private static int number(String word) throws ConsoleException {

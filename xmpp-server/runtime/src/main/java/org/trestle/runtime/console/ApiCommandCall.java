@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.config.SpellingSuggestions;
@@ -41,7 +42,7 @@ public final class ApiCommandCall {
     public static Outcome run(
             ConsoleCommand<?> command,
             Map<String, List<String>> fields,
-            String caller,
+            @Nullable String caller,
             ConsoleCommand.Permission permission)
             throws ConsoleException, IOException {
         ApiCommandCall call = new ApiCommandCall(command, fields);

@@ -159,6 +159,6 @@ public final class Await {
         if (failure instanceof MembershipException) {
             return new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(failure.getMessage()), failure);
         }
-        return new ConsoleException("internal error (see the node's log for details): " + failure, failure);
+        return ConsoleException.internal(failure);
     }
 }

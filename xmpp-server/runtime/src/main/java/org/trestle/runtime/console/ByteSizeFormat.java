@@ -1,6 +1,7 @@
 package org.trestle.runtime.console;
 
 import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -39,5 +40,18 @@ public final class ByteSizeFormat {
             throw new ConsoleException(option + " needs a size with a unit, such as 500M or 2G, not \"" + text + "\"");
         }
         return bytes;
+    }
+
+    /** Formats a size so that {@link #parse} returns it again, if it came from there. */
+    public static String formatExactly(long bytes) {
+        for (int unit = UNITS.size() - 1; unit >= 0; unit--) {
+            BigDecimal factor = BigDecimal.valueOf(1L << (10 * (unit + 1)));
+            BigDecimal value = BigDecimal.valueOf(bytes).divide(factor, 3, RoundingMode.UP);
+            if (value.multiply(factor).longValue() == bytes
+                    && (value.longValue() > 0 || bytes % (factor.longValue() >> 10) != 0 || unit == 0)) {
+                return value.stripTrailingZeros().toPlainString() + " " + UNITS.get(unit);
+            }
+        }
+        return format(bytes);
     }
 }

@@ -31,6 +31,11 @@ final class CachingTerminal implements Terminal {
     }
 
     @Override
+    public String variable(String name) throws IOException, ConsoleException {
+        return terminal.variable(name);
+    }
+
+    @Override
     public String secret(String prompt) throws IOException, ConsoleException {
         String secret = secrets.get(prompt);
         if (secret == null) {

@@ -82,11 +82,12 @@ public final class CommandDispatcher implements Console {
         try {
             answer = answer(invocation, terminal, user);
         } catch (ConsoleException refused) {
-            answer = CommandResult.failed(String.valueOf(refused.getMessage()));
+            answer = CommandResult.failed(refused.code(), String.valueOf(refused.getMessage()));
         } catch (RuntimeException internalError) {
             // This is the last-resort handler: the operator gets a short message, and the log gets the stack trace.
             log.error("console: internal error in {}", invocation.program(), internalError);
-            answer = CommandResult.failed("internal error (see the node's log for details): " + internalError);
+            answer = CommandResult.failed(
+                    ConsoleException.INTERNAL, "internal error (see the node's log for details): " + internalError);
         }
         String text =
                 user.mayAbbreviate() ? answer.text() : suggestedCommands.forShell(answer.text(), invocation.program());
@@ -152,7 +153,7 @@ public final class CommandDispatcher implements Console {
 
     private static ConsoleRequest request(
             ConsoleCommand<?> command, List<String> matcher, Terminal terminal, boolean json, ConsoleUser user)
-            throws ConsoleException {
+            throws ConsoleException, IOException {
         List<String> arguments = new ArrayList<>();
         Map<String, String> options = new HashMap<>();
         for (int i = 0; i < matcher.size(); i++) {
@@ -163,7 +164,9 @@ public final class CommandDispatcher implements Console {
             }
             int equals = word.indexOf('=');
             String option = equals < 0 ? word : word.substring(0, equals);
-            Usage.Parameter known = command.usage().option(option);
+            Usage.Parameter known = command.usage()
+                    .byFileOption()
+                    .getOrDefault(option, command.usage().option(option));
             if (known == null) {
                 throw unknownOption(command, option);
             }
@@ -180,6 +183,7 @@ public final class CommandDispatcher implements Console {
                 throw new ConsoleException(option + " needs a value; usage: " + command.line());
             }
         }
+        readFileOptions(command, arguments, options, terminal, user);
         String missing = command.usage().missing(arguments.size());
         if (missing != null) {
             throw new ConsoleException(missing + " is missing; usage: " + command.line());
@@ -192,9 +196,48 @@ public final class CommandDispatcher implements Console {
         return new ConsoleRequest(arguments, options, terminal, json, user.name());
     }
 
+    /** Replaces each {@linkplain Usage.Parameter#fileOption file option} with the parameter that it stands for. */
+    private static void readFileOptions(
+            ConsoleCommand<?> command,
+            List<String> arguments,
+            Map<String, String> options,
+            Terminal terminal,
+            ConsoleUser user)
+            throws ConsoleException, IOException {
+        for (Map.Entry<String, Usage.Parameter> each :
+                command.usage().byFileOption().entrySet()) {
+            String file = options.remove(each.getKey());
+            if (file == null) {
+                continue;
+            }
+            Usage.Parameter parameter = each.getValue();
+            int position = command.usage().arguments().indexOf(parameter);
+            if (position < 0
+                    ? options.containsKey(parameter.name())
+                    : position > arguments.size()
+                            || arguments.size() >= command.usage().maxArguments()) {
+                throw new ConsoleException(
+                        each.getKey() + " takes the place of " + parameter.name() + "; usage: " + command.line());
+            }
+            // A remote operator's file names would select files of the node, which a command could then show.
+            if (user.name() != null && !file.equals("-")) {
+                throw new ConsoleException(
+                        "over SSH, " + each.getKey() + " reads only standard input, which is named -");
+            }
+            String value = SecretFileParser.of(
+                    terminal.file(file), Usage.fieldOf(each.getKey()), file.equals("-") ? "standard input" : file);
+            if (position < 0) {
+                options.put(parameter.name(), value);
+            } else {
+                arguments.add(position, value);
+            }
+        }
+    }
+
     private static ConsoleException unknownOption(ConsoleCommand<?> command, String option) {
         List<String> known = new ArrayList<>(
                 command.usage().options().stream().map(Usage.Parameter::name).toList());
+        known.addAll(command.usage().byFileOption().keySet());
         known.add(JSON);
         known.add(HELP);
         List<String> suggestions = SpellingSuggestions.similar(option, known);
@@ -230,6 +273,13 @@ public final class CommandDispatcher implements Console {
                     .append(" ".repeat(Math.max(0, width - candidate.line().length()) + 2))
                     .append(candidate.summary())
                     .append('\n');
+        }
+        if (command != null) {
+            command.usage()
+                    .byFileOption()
+                    .keySet()
+                    .forEach(option -> text.append(option + " FILE reads the " + Usage.fieldOf(option)
+                            + " from a file, or with - from standard input.\n"));
         }
         if (command == null || shown.size() > 1) {
             text.append("Every command accepts " + options + ".\n");

@@ -12,8 +12,8 @@ record CommandResult<R>(R value, OutputFields<R> fields) {
             .exit(message -> 1);
 
     /** Returns the result of a command that failed. */
-    static CommandResult<String> failed(String message) {
-        return new CommandResult<>(message, FAILED);
+    static CommandResult<String> failed(String code, String message) {
+        return new CommandResult<>(message, FAILED.with("code", OutputSchema.TEXT, any -> code));
     }
 
     String text() {

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -18,7 +20,21 @@ import org.trestle.runtime.shell.ConsoleException;
  * @param result the fields of the result
  */
 public record ConsoleCommand<R>(
-        String words, Usage usage, String summary, Permission permission, OutputFields<R> result, Action<R> action) {
+        String words,
+        Usage usage,
+        String summary,
+        Permission permission,
+        OutputFields<R> result,
+        Action<R> action,
+        ChangeDetector changes) {
+    /** Is called before a command runs, and returns the test of whether it has changed something. */
+    @FunctionalInterface
+    public interface ChangeDetector {
+        /** For an action, such as a restart, that has an effect whenever it succeeds. */
+        ChangeDetector ALWAYS = () -> () -> true;
+
+        BooleanSupplier start();
+    }
 
     /** A permission level. A process that can open the console socket has all permissions. */
     public enum Permission {
@@ -59,7 +75,21 @@ public record ConsoleCommand<R>(
                     "options",
                     OutputSchema.list(Usage.Parameter.FIELDS),
                     command -> command.usage().options())
-            .with("result", new ResultSchema(), ConsoleCommand::result);
+            .with("result", new ResultSchema(), ConsoleCommand::describedResult);
+
+    public ConsoleCommand(
+            String words,
+            Usage usage,
+            String summary,
+            Permission permission,
+            OutputFields<R> result,
+            Action<R> action) {
+        this(words, usage, summary, permission, result, action, ChangeDetector.ALWAYS);
+    }
+
+    public ConsoleCommand<R> with(ChangeDetector detector) {
+        return new ConsoleCommand<>(words, usage, summary, permission, result, action, detector);
+    }
 
     /** Creates a read-only command. */
     public static <R> ConsoleCommand<R> readOnly(
@@ -98,7 +128,29 @@ public record ConsoleCommand<R>(
     }
 
     CommandResult<R> execute(ConsoleRequest request) throws ConsoleException, IOException {
-        return new CommandResult<>(action.run(request), result);
+        BooleanSupplier changed =
+                (permission == Permission.CHANGE && request.batch() ? changes : ChangeDetector.ALWAYS).start();
+        return new CommandResult<>(action.run(request), withOutcome(changed));
+    }
+
+    /** Returns the fields of the result with those that all commands share, for its schema. */
+    public OutputFields<R> describedResult() {
+        return withOutcome(() -> true);
+    }
+
+    /** Adds {@code changed} unless the command reports that itself, and to a report of a failure, the code that its HTTP status has. */
+    private OutputFields<R> withOutcome(BooleanSupplier changed) {
+        OutputFields<R> fields = permission == Permission.LOOK || result.has("changed")
+                ? result
+                : result.optional(
+                        "changed",
+                        OutputSchema.FLAG,
+                        value -> result.exitCode(value) == 1 ? null : changed.getAsBoolean());
+        return fields.optional("code", OutputSchema.TEXT, value -> switch (result.exitCode(value)) {
+            case 0, CheckResult.EXIT_INCOMPLETE -> null;
+            case CheckResult.EXIT_NOT_SERVING -> ErrorCategory.BUSY.code();
+            default -> ErrorCategory.CONFLICT.code();
+        });
     }
 
     /** Renders the JSON Schema of a command's result as a value. */

@@ -29,7 +29,7 @@ import org.trestle.runtime.shell.ConsoleException;
  * that the other one deletes. The lock is a replicated row that is written conditionally, so the Raft log decides
  * between concurrent commands. It expires with its holder's epoch, that is, when that node restarts, is fenced or is
  * removed. The operation's commits are bound to that epoch, so it cannot continue without the lock. Before a
- * step that is not such a commit, the operation {@linkplain #pin pins} the lock. The lock is not reentrant.
+ * step that is not such a commit, the operation {@linkplain #pin pins} the lock. An operation may run others on its own thread.
  */
 public final class DestructiveOperationLock {
 
@@ -42,6 +42,9 @@ public final class DestructiveOperationLock {
 
     /** The operations of this process. Only it can tell whether the holder of a pinned lock is still running. */
     private static final Set<Holder> RUNNING = ConcurrentHashMap.newKeySet();
+
+    /** The node for which the current thread holds the lock. */
+    private static final ThreadLocal<@Nullable NodeId> HELD = new ThreadLocal<>();
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
     private static final long POLL_MILLIS = 100;
@@ -87,11 +90,28 @@ public final class DestructiveOperationLock {
      */
     public static <T> T run(Cluster cluster, String command, @Nullable NodeId removed, Operation<T> operation)
             throws ConsoleException, IOException {
+        return run(cluster, command, removed, MAX_WAIT, operation);
+    }
+
+    /** Runs an operation that automation starts on all nodes at once, and that therefore waits longer for its turn. */
+    public static <T> T runInTurn(Cluster cluster, String command, Duration maxWait, Operation<T> operation)
+            throws ConsoleException, IOException {
+        return run(cluster, command, null, maxWait, operation);
+    }
+
+    private static <T> T run(
+            Cluster cluster, String command, @Nullable NodeId removed, Duration maxWait, Operation<T> operation)
+            throws ConsoleException, IOException {
+        NodeId outer = HELD.get();
+        if (cluster.self().equals(outer)) {
+            return operation.run();
+        }
         // The claim is bound too, so that the lock and the operation have the same epoch.
         ListenerRegistration binding = cluster.tables().bindToEpoch(cluster.self());
         Claim claim = null;
         try {
-            claim = acquire(cluster, command, removed);
+            claim = acquire(cluster, command, removed, maxWait);
+            HELD.set(cluster.self());
             RUNNING.add(claim.holder());
             return operation.run();
         } catch (ConsoleException failure) {
@@ -106,6 +126,7 @@ public final class DestructiveOperationLock {
             }
             throw failure;
         } finally {
+            HELD.set(outer);
             binding.close();
             if (claim != null) {
                 RUNNING.remove(claim.holder());
@@ -147,8 +168,9 @@ public final class DestructiveOperationLock {
         return row != null && nameIfRunning(cluster, Holder.decode(row), null) != null;
     }
 
-    private static Claim acquire(Cluster cluster, String command, @Nullable NodeId removed) throws ConsoleException {
-        long deadline = System.nanoTime() + MAX_WAIT.toNanos();
+    private static Claim acquire(Cluster cluster, String command, @Nullable NodeId removed, Duration maxWait)
+            throws ConsoleException {
+        long deadline = System.nanoTime() + maxWait.toNanos();
         while (true) {
             Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
             Row row = cluster.tables().get(TABLE, KEY);

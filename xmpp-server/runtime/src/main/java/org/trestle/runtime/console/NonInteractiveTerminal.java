@@ -129,7 +129,7 @@ final class NonInteractiveTerminal implements Terminal {
         String secret = secrets.get(option);
         if (secret == null) {
             throw new ConsoleException(
-                    "the field \"" + option.replaceAll("^--|-file$", "") + "\" is missing, and this request needs it");
+                    "the field \"" + Usage.fieldOf(option) + "\" is missing, and this request needs it");
         }
         return secret;
     }

@@ -165,6 +165,10 @@ public final class OutputFields<T> implements OutputSchema<T> {
         return text.toString();
     }
 
+    boolean has(String name) {
+        return fields.stream().anyMatch(field -> field.name().equals(name));
+    }
+
     /** Returns the exit code of a command with this result. */
     int exitCode(T source) {
         return exit.applyAsInt(source);

@@ -2,11 +2,14 @@ package org.trestle.runtime.console;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,7 +80,19 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
             if (!choices.isEmpty()) {
                 return "value";
             }
-            return name.startsWith("--") ? name.replaceAll("^--|-file$", "") : name;
+            return name.startsWith("--") ? fieldOf(name) : name;
+        }
+
+        /**
+         * Returns the option with which a command line gives this token or password as a file, so that it does not appear in
+         * the list of processes. Returns null for other parameters.
+         */
+        @Nullable
+        String fileOption() {
+            if (name.startsWith("ticket")) {
+                return "--ticket-file";
+            }
+            return type == Type.SECRET ? "--" + field() + "-file" : null;
         }
 
         /** Normalizes the case of a value that matches one of the allowed words. */
@@ -89,6 +104,11 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
         public boolean isSecret() {
             return type == Type.FILE && name.matches("--(password|secret|token)-file");
         }
+    }
+
+    /** Returns the name of an option in the HTTP API and in the settings file. */
+    public static String fieldOf(String option) {
+        return option.replaceAll("^--|-file$", "");
     }
 
     static Usage of(String text) {
@@ -161,6 +181,14 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
     /** Returns whether the option's value may be omitted. */
     boolean hasOptionalValue(String option) {
         return text.contains("[" + option + " [");
+    }
+
+    /** Returns the parameters that have a {@linkplain Parameter#fileOption file option}, in order, by that option. */
+    Map<String, Parameter> byFileOption() {
+        Map<String, Parameter> found = new LinkedHashMap<>();
+        Stream.concat(arguments.stream(), options.stream())
+                .forEach(each -> Stream.ofNullable(each.fileOption()).forEach(option -> found.put(option, each)));
+        return found;
     }
 
     /** Returns the option with this name, or null. */

@@ -103,6 +103,11 @@ public record PkiFileResolvingTerminal(Terminal terminal, PkiDirectory area, Fil
     }
 
     @Override
+    public String variable(String name) throws IOException, ConsoleException {
+        return terminal.variable(name);
+    }
+
+    @Override
     public String secret(String prompt) throws IOException, ConsoleException {
         return terminal.secret(prompt);
     }

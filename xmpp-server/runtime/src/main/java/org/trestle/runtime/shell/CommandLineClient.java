@@ -16,6 +16,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ public final class CommandLineClient {
     public static final String DEFAULT_DIRECTORY = "/var/lib/trestle";
     static final String SOCKET = "admin.sock";
     private static final int MAX_SOCKET_PATH_BYTES = 107;
+    private static final String UNREACHABLE = "unreachable";
     private static final String USAGE = """
             trestle run [--config FILE] [--node DIR]   runs a node in the foreground
             trestle prepare [--quick]                  makes nodes start faster; run it once after installing
@@ -50,6 +52,7 @@ public final class CommandLineClient {
             support [--node DIR] COMMAND               collects diagnostics from all nodes
             syslog [--node DIR] COMMAND                the node's log and its syslog servers
             trestle space|call|bridge COMMAND          spaces, their live calls, and the call bridge that hosts them
+            trestle settings export|diff|apply         the settings of the cluster as one file
             trestle [--node DIR] COMMAND               any of these commands, and those that begin with "node"
             DIR is the node's data directory; default: $TRESTLE_NODE, then /var/lib/trestle
             Every program takes --version and help; the commands are:
@@ -59,6 +62,7 @@ public final class CommandLineClient {
     private final OutputStream err = new FileOutputStream(FileDescriptor.err);
     private final String program;
     private @Nullable OperatorFileWriter writing;
+    private boolean json;
 
     /** Returns one line for each program, with its purpose. */
     public static String usage() {
@@ -91,6 +95,7 @@ public final class CommandLineClient {
     }
 
     private int run(List<String> commandLine) throws IOException {
+        json = commandLine.contains("--json");
         String named = Utf8Input.variable("TRESTLE_NODE");
         String directory = named == null ? DEFAULT_DIRECTORY : named;
         for (int i = 0; i < commandLine.size(); i++) {
@@ -153,9 +158,11 @@ public final class CommandLineClient {
             }
             return exchange(channel, commandLine);
         } catch (IOException exception) {
-            return fail("the node in "
-                    .concat(directory.toString())
-                    .concat(" closed the connection: it stopped or was killed. See its log for the cause."));
+            return fail(
+                    UNREACHABLE,
+                    "the node in "
+                            .concat(directory.toString())
+                            .concat(" closed the connection: it stopped or was killed. See its log for the cause."));
         }
     }
 
@@ -179,7 +186,7 @@ public final class CommandLineClient {
      * version; any other command fails with {@code reason}.
      */
     private int withoutNode(List<String> commandLine, String reason) throws IOException {
-        return asksForHelp(commandLine) ? withAllJars("show", commandLine, reason) : fail(reason);
+        return asksForHelp(commandLine) ? withAllJars("show", commandLine, reason) : fail(UNREACHABLE, reason);
     }
 
     private int withAllJars(String method, List<String> commandLine, String reason) throws IOException {
@@ -264,6 +271,8 @@ public final class CommandLineClient {
                 answer = OperatorFileReader.chunk(
                         new String(parts[0], StandardCharsets.UTF_8),
                         ByteBuffer.wrap(parts[1]).getLong());
+            } else if (type == ConsoleFrames.VARIABLE) {
+                answer = variable(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.LIST) {
                 answer = OperatorFileReader.list(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.CREATE) {
@@ -307,6 +316,15 @@ public final class CommandLineClient {
         return utf8(text);
     }
 
+    private static byte[] variable(String name) throws IOException, TerminalException {
+        String value = Utf8Input.variable(name);
+        if (value == null) {
+            throw new TerminalException(
+                    "the variable ".concat(name).concat(" is not set; sudo passes it on only with --preserve-env"));
+        }
+        return utf8(value);
+    }
+
     private int version() throws IOException {
         out.write(utf8("Trestle "
                 .concat(BuildInfo.CURRENT.text())
@@ -316,7 +334,28 @@ public final class CommandLineClient {
         return 0;
     }
 
+    /** Returns the JSON result of a command that has not reached the dispatcher. This program has no JSON library on its class path. */
+    static String failureJson(String code, String message) {
+        StringBuilder text = new StringBuilder("{\"success\":false,\"error\":\"");
+        for (int i = 0; i < message.length(); i++) {
+            char each = message.charAt(i);
+            if (each < ' ' || each > '~') {
+                text.append("\\u").append(HexFormat.of().toHexDigits(each));
+            } else {
+                text.append(each == '"' || each == '\\' ? "\\" : "").append(each);
+            }
+        }
+        return text.append("\",\"code\":\"").append(code).append("\"}\n").toString();
+    }
+
     private int fail(String message) throws IOException {
+        return fail("invalid", message);
+    }
+
+    private int fail(String code, String message) throws IOException {
+        if (json) {
+            out.write(utf8(failureJson(code, message)));
+        }
         err.write(utf8(program.concat(": ").concat(message).concat("\n")));
         return 1;
     }

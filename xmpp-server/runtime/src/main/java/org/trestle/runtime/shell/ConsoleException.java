@@ -5,6 +5,9 @@ import org.trestle.base.error.ErrorCategory;
 
 /** A command failed. The message tells the operator what failed, why, and what to type next. */
 public final class ConsoleException extends Exception {
+    /** The {@link #code} of an internal error. */
+    public static final String INTERNAL = "internal";
+
     private static final long serialVersionUID = 1L;
 
     /**
@@ -12,6 +15,8 @@ public final class ConsoleException extends Exception {
      * because the command-line programs also use this class, and {@link ErrorCategory} is not on their class path.
      */
     private final @Nullable ErrorCategory category;
+
+    private boolean internal;
 
     public ConsoleException(String message) {
         super(message);
@@ -35,5 +40,17 @@ public final class ConsoleException extends Exception {
 
     public ErrorCategory category() {
         return category == null ? ErrorCategory.INVALID : category;
+    }
+
+    public static ConsoleException internal(Throwable cause) {
+        ConsoleException failure =
+                new ConsoleException("internal error (see the node's log for details): " + cause, cause);
+        failure.internal = true;
+        return failure;
+    }
+
+    /** Returns the value of the field {@code code} in a JSON result. */
+    public String code() {
+        return internal ? INTERNAL : category().code();
     }
 }

@@ -42,6 +42,9 @@ final class ConsoleFrames {
     /** From node to client: list a directory. */
     static final byte LIST = 'l';
 
+    /** From node to client: read an environment variable. */
+    static final byte VARIABLE = 'v';
+
     /**
      * The frame types with which the node writes a file on the client's side. {@code CREATE} carries the name and
      * whether an existing file may be replaced, {@code CONTENT} appends data and gets no reply, and {@code FINISH}

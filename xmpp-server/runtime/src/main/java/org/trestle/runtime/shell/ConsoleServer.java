@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.AcceptBackoff;
 
 /**
@@ -186,8 +187,11 @@ public final class ConsoleServer implements AutoCloseable {
 
     private int run(CommandLineInvocation invocation, Terminal terminal) throws IOException {
         if (!permits.tryAcquire()) {
-            terminal.err("FAILURE: " + limit
-                    + " console commands are already running on this node; try again in a moment\n");
+            String refusal = limit + " console commands are already running on this node; try again in a moment";
+            terminal.err("FAILURE: " + refusal + "\n");
+            if (invocation.arguments().contains("--json")) {
+                terminal.out(CommandLineClient.failureJson(ErrorCategory.BUSY.code(), refusal));
+            }
             return 1;
         }
         try {

@@ -97,6 +97,11 @@ final class RemoteTerminal implements Terminal {
     }
 
     @Override
+    public String variable(String name) throws IOException, ConsoleException {
+        return new String(ask(ConsoleFrames.VARIABLE, name.getBytes(StandardCharsets.UTF_8)), StandardCharsets.UTF_8);
+    }
+
+    @Override
     public String secret(String prompt) throws IOException, ConsoleException {
         return new String(ask(ConsoleFrames.ASK, prompt.getBytes(StandardCharsets.UTF_8)), StandardCharsets.UTF_8);
     }

@@ -57,6 +57,11 @@ public interface Terminal {
         throw new ConsoleException("this connection cannot write files; run the command on a node, or use HTTPS");
     }
 
+    /** Returns an environment variable of the operator's process, never one of the node. Fails if it is unset or empty. */
+    default String variable(String name) throws IOException, ConsoleException {
+        throw new ConsoleException("this connection has no environment variables; run the command on a node");
+    }
+
     /** Prompts for one line without echo. Fails if there is no terminal. */
     String secret(String prompt) throws IOException, ConsoleException;
 

@@ -114,7 +114,7 @@ public record S3Location(
         return source == S3CredentialSource.KEYS && sessionToken.isEmpty();
     }
 
-    boolean isPathStyle() {
+    public boolean isPathStyle() {
         return !URI.create(endpoint).getRawPath().isEmpty();
     }
 

@@ -143,7 +143,8 @@ public final class CommandRoute implements JsonRoute {
             }
             return answer;
         } catch (ConsoleException refused) {
-            return JsonResponses.error(status(refused.category()), String.valueOf(refused.getMessage()));
+            return JsonResponses.error(
+                    status(refused.category()), refused.code(), String.valueOf(refused.getMessage()));
         } catch (IllegalArgumentException unreadable) {
             return JsonResponses.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage()));
         } catch (IOException | RuntimeException unexpected) {

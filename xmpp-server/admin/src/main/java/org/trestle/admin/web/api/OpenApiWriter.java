@@ -72,7 +72,7 @@ final class OpenApiWriter {
         error();
         for (ConsoleCommand<?> command : commands) {
             json.writeObjectFieldStart(name(command) + "Result");
-            command.result().describe(new NullableSchemaGenerator(json));
+            command.describedResult().describe(new NullableSchemaGenerator(json));
             json.writeEndObject();
             if (CommandRoute.takesBody(command) && !parameters(command).isEmpty()) {
                 request(command);
@@ -150,9 +150,11 @@ final class OpenApiWriter {
         json.writeObjectFieldStart("success");
         json.writeStringField("type", "boolean");
         json.writeEndObject();
-        json.writeObjectFieldStart("error");
-        json.writeStringField("type", "string");
-        json.writeEndObject();
+        for (String field : List.of("error", "code")) {
+            json.writeObjectFieldStart(field);
+            json.writeStringField("type", "string");
+            json.writeEndObject();
+        }
         json.writeEndObject();
         json.writeEndObject();
     }

@@ -2,8 +2,10 @@ package org.trestle.admin.web.body;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.protocol.json.Json;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** Builds responses that contain one JSON object and must not be cached. */
 public final class JsonResponses {
@@ -21,9 +23,25 @@ public final class JsonResponses {
 
     /** Returns an error response in the JSON format of a failed console command. */
     public static HttpRouteResponse error(HttpResponseStatus status, String message) {
+        return error(status, codeOf(status), message);
+    }
+
+    private static String codeOf(HttpResponseStatus status) {
+        return switch (status.code()) {
+            case 401, 403 -> ErrorCategory.FORBIDDEN.code();
+            case 404 -> ErrorCategory.MISSING.code();
+            case 409 -> ErrorCategory.CONFLICT.code();
+            case 429, 503 -> ErrorCategory.BUSY.code();
+            case 500 -> ConsoleException.INTERNAL;
+            default -> ErrorCategory.INVALID.code();
+        };
+    }
+
+    public static HttpRouteResponse error(HttpResponseStatus status, String code, String message) {
         return of(status, json -> {
             json.writeBooleanField("success", false);
             json.writeStringField("error", message);
+            json.writeStringField("code", code);
         });
     }
 

@@ -38,6 +38,7 @@ public final class CallsCapability {
             .commands(LiveCallCommands::definitions)
             .commands(CallQualityCommands::definitions)
             .commands(BridgeSetupCommands::definitions)
+            .settings(SpaceSections::all)
             .table("spaces", CONFIGURATION)
             .table("space-addresses", CONFIGURATION)
             .table("guest-policy", CONFIGURATION)

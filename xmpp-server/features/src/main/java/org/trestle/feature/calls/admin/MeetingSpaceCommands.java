@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.GuestPolicyStore;
@@ -164,7 +165,7 @@ public final class MeetingSpaceCommands implements Subsystem {
 
     public static List<CommandDefinition<MeetingSpaceCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
+                CommandDefinition.transaction(
                         "space add",
                         "<name> " + FIELD_OPTIONS,
                         "adds a space, and prints its call ID and join link",
@@ -211,7 +212,13 @@ public final class MeetingSpaceCommands implements Subsystem {
         }
         Map<MeetingSpaceField, String> values = values(request);
         values.put(MeetingSpaceField.NAME, name);
-        values.putIfAbsent(MeetingSpaceField.URI, derivedUri(name));
+        if (!request.has("--uri")) {
+            String uri = derivedUri(name);
+            if (uri.isEmpty() && !request.has("--call-id")) {
+                refuseRepetition(name);
+            }
+            values.put(MeetingSpaceField.URI, uri);
+        }
         Generate generate = new Generate(!values.containsKey(MeetingSpaceField.CALL_ID), false);
         MeetingSpace space =
                 Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate));
@@ -236,6 +243,19 @@ public final class MeetingSpaceCommands implements Subsystem {
                 .replaceAll("[^a-z0-9]+", ".")
                 .replaceAll("^\\.|\\.$", "");
         return uri.length() <= MAX_DERIVED_URI_CHARS && services.spaces().findByUri(uri) == null ? uri : "";
+    }
+
+    /** Refuses the second run of a command that has no unique address with which it would conflict. */
+    private void refuseRepetition(String name) throws ConsoleException {
+        for (MeetingSpace other : services.spaces().list()) {
+            if (other.get(MeetingSpaceField.PERSONAL) == null
+                    && name.strip().equalsIgnoreCase(other.get(MeetingSpaceField.NAME))) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "a space with this name exists already (\"space show " + other.joinId()
+                                + "\"); give --uri or --call-id to add another; nothing was changed");
+            }
+        }
     }
 
     private SpacePage list(ConsoleRequest request) throws ConsoleException {

@@ -14,6 +14,7 @@ import org.trestle.feature.calls.admin.CallsCapability;
 public final class CallHistoryCapability {
     public static final Capability DECLARATION = Capability.builder()
             .commands(CallHistoryCommands::definitions)
+            .settings(CallHistoryCommands::settings)
             .table(CallWebhook.TABLE, TableKind.CONFIGURATION)
             .table(CallHistoryStore.TOTALS_TABLE, TableKind.LIVE_STATE)
             .secret(StoredSecret.of(

@@ -14,9 +14,12 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.time.Timers;
@@ -126,7 +129,7 @@ public final class CallHistoryCommands {
                         CallHistoryCommands::erase),
                 CommandDefinition.change(
                         "call webhook set",
-                        "<url> [--new-secret]",
+                        "<url> [--new-secret] [--secret-file FILE]",
                         "posts the events of calls to a URL, and shows the secret that signs them",
                         WEBHOOK,
                         CallHistoryCommands::setWebhook),
@@ -140,6 +143,37 @@ public final class CallHistoryCommands {
                         "[--force]",
                         "stops posting events, and deletes the undelivered ones",
                         CallHistoryCommands::deleteWebhook));
+    }
+
+    static List<SettingsSection<?>> settings() {
+        return List.of(
+                SettingsSection.value(
+                                "call-history-days",
+                                SettingType.number(0, MAX_RETENTION_DAYS),
+                                tables -> Objects.requireNonNullElse(
+                                        CallHistoryStore.RETENTION_DAYS.get(tables),
+                                        CallHistoryStore.DEFAULT_RETENTION_DAYS))
+                        .change("call history retention <call-history-days>"),
+                SettingsSection.<CallWebhook>single(
+                                "call-webhook",
+                                node -> CallWebhook.of(node.cluster().tables()))
+                        .storedIn(CallWebhook.TABLE)
+                        // The URL may contain a password or a token.
+                        .field(
+                                "url",
+                                SettingType.SECRET
+                                        .parsedBy(text -> url(text).toString())
+                                        .with(SettingType.Trait.INLINE)
+                                        .required(),
+                                CallWebhook::url)
+                        .field(
+                                "secret",
+                                SettingType.SECRET
+                                        .parsedBy(CallHistoryCommands::checkedSecret)
+                                        .required(),
+                                CallWebhook::secret)
+                        .put("call webhook set <url>")
+                        .remove("call webhook del"));
     }
 
     private static OutputFields<Page> page(String name, OutputFields<CallEvent> record) {
@@ -335,7 +369,7 @@ public final class CallHistoryCommands {
         return Normalizer.normalize(CallEventQueue.shortened(name).strip(), Normalizer.Form.NFC);
     }
 
-    private CallWebhook setWebhook(ConsoleRequest request) throws ConsoleException {
+    private CallWebhook setWebhook(ConsoleRequest request) throws ConsoleException, IOException {
         if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
@@ -344,8 +378,7 @@ public final class CallHistoryCommands {
         URI url = url(request.argument(0));
         ReadBarrier.await(cluster, request);
         CallWebhook earlier = CallWebhook.of(cluster.tables());
-        CallWebhook webhook =
-                new CallWebhook(url, earlier == null || request.has("--new-secret") ? newSecret() : earlier.secret());
+        CallWebhook webhook = new CallWebhook(url, secret(request, earlier));
         Await.appliedEverywhere(cluster, webhook.save(cluster.tables()));
         if (url.toString().startsWith("http:")) {
             request.progress("this URL does not use TLS, so the names of participants cross the network unencrypted");
@@ -368,6 +401,24 @@ public final class CallHistoryCommands {
             throw new ConsoleException(
                     rule); // The cause is omitted, because it quotes a URL that may contain a password.
         }
+    }
+
+    private String secret(ConsoleRequest request, @Nullable CallWebhook earlier) throws ConsoleException, IOException {
+        if (!request.has("--secret-file")) {
+            return earlier == null || request.has("--new-secret") ? newSecret() : earlier.secret();
+        }
+        if (request.has("--new-secret")) {
+            throw new ConsoleException("--new-secret and --secret-file exclude each other; nothing was changed");
+        }
+        return checkedSecret(request.secret("--secret-file", "secret", false));
+    }
+
+    private static String checkedSecret(String secret) throws ConsoleException {
+        if (!secret.matches("[!-~]{16,256}")) {
+            throw new ConsoleException(
+                    "the secret must have 16 to 256 ASCII characters without spaces; nothing was changed");
+        }
+        return secret;
     }
 
     private String newSecret() {

@@ -36,7 +36,7 @@ public enum JoinPageImage {
      *
      * @throws MeetingSpaceException if the file is too large, has another format, or lacks the end of its format
      */
-    String typeOf(byte[] file) {
+    public String typeOf(byte[] file) {
         if (file.length > maxKibibytes << 10) {
             throw invalid("may have at most " + maxKibibytes + " KiB, but the file has " + ((file.length + 1023) >> 10)
                     + " KiB; scale it down, or save it as JPEG or WebP");

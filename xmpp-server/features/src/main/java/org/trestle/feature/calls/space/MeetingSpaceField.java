@@ -105,7 +105,7 @@ public enum MeetingSpaceField {
      *
      * @throws MeetingSpaceException if the value is invalid
      */
-    String validate(String typed) {
+    public String validate(String typed) {
         String value = normalize(typed);
         if (value.isEmpty()) {
             return value;

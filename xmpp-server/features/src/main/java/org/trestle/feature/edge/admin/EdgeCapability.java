@@ -14,6 +14,7 @@ import org.trestle.admin.dns.DnsResolver;
 public final class EdgeCapability {
     public static final Capability DECLARATION = Capability.builder()
             .commands(EdgeCommands::definitions)
+            .settings(EdgeCommands::settings)
             // A rollback must not restore an edge that was removed because it was stolen.
             .table("edges", DURABLE_STATE)
             .table("edge-names", CONFIGURATION)

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.address.NodeAddress;
@@ -23,6 +25,7 @@ import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EnrollmentRules;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
+import org.trestle.feature.domains.CertificateFields;
 import org.trestle.feature.edge.EdgePublicHostname;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
@@ -117,6 +120,19 @@ public final class EdgeCommands {
                         "<name>",
                         "revokes an edge, and closes its connections and allocations",
                         EdgeCommands::remove));
+    }
+
+    static List<SettingsSection<?>> settings() {
+        return List.of(CertificateFields.addTo(
+                        SettingsSection.<EdgePublicHostname>named(
+                                "published-names",
+                                SettingType.of("host", EdgeCommands::publicName),
+                                node -> SettingsSection.View.of(
+                                        new EdgeStore(node.cluster().tables()).published(), EdgePublicHostname::name)),
+                        name -> name.generated() ? null : name.identity())
+                .storedIn("edge-names")
+                .put("edge publish <> <key> <certificate>")
+                .remove("edge unpublish <>"));
     }
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException {

@@ -34,6 +34,7 @@ import org.trestle.runtime.ports.ListenAddresses;
 public final class FederationCapability {
     public static final Capability DECLARATION = Capability.builder()
             .commands(FederationSubsystem::definitions)
+            .settings(FederationSections::all)
             .options(FederationCapability::proxies)
             .table("federation", CONFIGURATION)
             .table("federation-links", LIVE_STATE)

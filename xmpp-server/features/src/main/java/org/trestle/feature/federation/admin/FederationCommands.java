@@ -278,6 +278,10 @@ final class FederationCommands {
             }
             return null;
         }
+        return route(text, request.has("--direct-tls"));
+    }
+
+    static DomainRule.Route route(String text, boolean directTls) throws ConsoleException {
         Matcher parts =
                 ROUTE.matcher(NetUtil.isValidIpV6Address(text) && !text.startsWith("[") ? "[" + text + "]" : text);
         String host = !parts.matches() ? "" : Objects.requireNonNullElse(parts.group(1), parts.group(2));
@@ -288,7 +292,7 @@ final class FederationCommands {
             throw new ConsoleException(
                     "\"" + text + "\" is not a route, such as xmpp.example.org, 10.0.0.7:5269 or [fd00::7]:5269");
         }
-        return new DomainRule.Route(SubjectAltNames.ascii(host), port, request.has("--direct-tls"));
+        return new DomainRule.Route(SubjectAltNames.ascii(host), port, directTls);
     }
 
     private Confirmation deny(ConsoleRequest request) throws ConsoleException {
@@ -308,11 +312,15 @@ final class FederationCommands {
                 "the rule is removed; " + domain + " is " + (store.read().allows(domain) ? "allowed" : "not allowed"));
     }
 
-    private Confirmation addAuthority(ConsoleRequest request) throws ConsoleException, IOException {
-        String name = request.argument(0);
+    static String authorityName(String name) throws ConsoleException {
         if (!name.matches("[A-Za-z0-9._-]{1,64}")) {
             throw new ConsoleException("the name of a CA has 1 to 64 letters, digits, dots, hyphens and underscores");
         }
+        return name;
+    }
+
+    private Confirmation addAuthority(ConsoleRequest request) throws ConsoleException, IOException {
+        String name = authorityName(request.argument(0));
         List<X509Certificate> certificates;
         try {
             certificates =

@@ -35,6 +35,7 @@ public final class JitsiCapability {
     public static final Capability DECLARATION = Capability.builder()
             .featureAfter(MucFeature.class, rooms -> new JitsiFeature(rooms, services()))
             .commands(JitsiCommands::definitions)
+            .settings(JitsiSections::all)
             .reservedDomains(JitsiInstallations::reservedDomains)
             .table("jitsi", CONFIGURATION)
             .table("jitsi-tokens", CONFIGURATION)

@@ -92,30 +92,40 @@ final class TokenCommands {
 
     /** Builds the token settings. The kind of key is detected from its form: a URL, public keys, or a shared secret. */
     private TokenSettings settings(ConsoleRequest request) throws ConsoleException, IOException {
-        String issuer = request.argument(1);
-        boolean guests = request.has(GUESTS);
-        boolean tenants = request.has(TENANTS);
+
         String named = request.argumentOrNull(2);
         String typed = named == null ? promptForSecret(request) : named;
         byte[] file = named == null || isUrl(named)
                 ? typed.getBytes(StandardCharsets.UTF_8)
                 : request.terminal().file(named);
+        Key key = key(file, named, cluster.level());
+        return new TokenSettings(
+                request.argument(1), key.type(), key.text(), request.has(GUESTS), request.has(TENANTS));
+    }
+
+    /** A shared secret, public keys or their URL, in the stored form. */
+    record Key(KeyType type, String text) {}
+
+    /** @param named the name of the file, or null for a secret that was typed at the prompt */
+    static Key key(byte[] file, @Nullable String named, int level) throws ConsoleException {
         String text = TextDecoder.trim(TextDecoder.decode(file));
         if (isUrl(text)) {
-            return new TokenSettings(issuer, KeyType.KEY_SERVER, storable(address(text)), guests, tenants);
+            return new Key(KeyType.KEY_SERVER, storable(address(text)));
         }
         try {
             SigningKeys keys = SigningKeys.parse(file);
             if (keys != null) {
-                return new TokenSettings(issuer, KeyType.KEY, storable(encode(keys)), guests, tenants);
+                return new Key(KeyType.KEY, storable(encode(keys, level)));
             }
-            String secret = named == null ? typed : SecretFileParser.of(file, "token secret", named);
+            String secret = named == null
+                    ? new String(file, StandardCharsets.UTF_8)
+                    : SecretFileParser.of(file, "token secret", named);
             if (KEY_LOCATION.matcher(secret).find()) {
                 throw new ConsoleException(
                         "the token secret looks like the location of a key, which is not secret; give "
                                 + "the file or the complete HTTPS URL as the last argument. Nothing was changed");
             }
-            return new TokenSettings(issuer, KeyType.SECRET, storable(secret), guests, tenants);
+            return new Key(KeyType.SECRET, storable(secret));
         } catch (KeyFormatException unusable) {
             throw new ConsoleException(
                     (named == null || named.equals("-") ? "the input" : named) + " contains " + unusable.getMessage()
@@ -128,9 +138,9 @@ final class TokenCommands {
      * Encodes the token signing keys for storage. While any node runs an earlier release, this fails unless the keys
      * are a single RSA key in PEM format. Earlier releases support nothing else, and would refuse every token.
      */
-    private String encode(SigningKeys keys) throws KeyFormatException, ConsoleException {
+    private static String encode(SigningKeys keys, int level) throws KeyFormatException, ConsoleException {
         String encoded = keys.encode();
-        if (cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS
+        if (level < Cluster.LEVEL_STORE_AND_QUOTAS
                 && (encoded.startsWith("{") || !keys.algorithms().contains("RS256"))) {
             throw new ConsoleException(
                     "some nodes run an earlier release, which supports only one RSA key in PEM format; upgrade them first");

@@ -36,7 +36,7 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
 public final class RoomAdminCommands {
     private static final int DEFAULT_PAGE_ROOMS = 50;
     private static final int MAX_PAGE_ROOMS = 10_000;
-    private static final int MAX_LIMIT = 1_000_000;
+    static final int MAX_LIMIT = 1_000_000;
     private static final int MAX_REASON_CHARS = 1_000;
 
     private enum Order {

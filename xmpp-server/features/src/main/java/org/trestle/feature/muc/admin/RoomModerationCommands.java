@@ -33,7 +33,7 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class RoomModerationCommands {
     private static final int MAX_REASON_CHARS = 1_000;
     private static final int MAX_MESSAGE_CHARS = 10_000;
-    private static final int MAX_SETTING_CHARS = 2_000;
+    static final int MAX_SETTING_CHARS = 2_000;
     private static final String SETTINGS =
             "[--name TEXT] [--description TEXT] [--public SWITCH] [--members-only SWITCH] [--moderated SWITCH] "
                     + "[--non-anonymous SWITCH] [--archive SWITCH] [--history COUNT] [--max-occupants COUNT]";

@@ -16,6 +16,7 @@ import org.trestle.operations.backup.BackupCreator;
 public final class BackupScheduleCapability {
     public static final Capability DECLARATION = Capability.builder()
             .commands(BackupScheduleCommands::definitions)
+            .settings(BackupScheduleSections::all)
             // The schedule is not backed up, because a restored cluster must not delete the original one's backups.
             .table("backup-schedule", LIVE_STATE)
             .secret(StoredSecret.of(

@@ -43,11 +43,11 @@ import org.trestle.store.blob.S3Location;
 /** The {@code backup schedule} commands. This class also starts and stops the scheduler with the node. */
 public final class BackupScheduleCommands implements Subsystem {
     private static final String CHECK_DIRECTORY = "backup-directory";
-    private static final Duration DEFAULT_INTERVAL = Duration.ofHours(24);
-    private static final Duration MIN_INTERVAL = Duration.ofMinutes(1);
-    private static final Duration MAX_TIME = Duration.ofDays(366);
+    static final Duration DEFAULT_INTERVAL = Duration.ofHours(24);
+    static final Duration MIN_INTERVAL = Duration.ofMinutes(1);
+    static final Duration MAX_TIME = Duration.ofDays(366);
     private static final int DEFAULT_KEEP = 7;
-    private static final int MAX_KEEP = 10_000;
+    static final int MAX_KEEP = 10_000;
 
     private record Status(
             @Nullable BackupSchedule schedule, @Nullable State state) {

@@ -1,0 +1,33 @@
+package org.trestle.operations.settings;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * An entry as the settings file states it.
+ *
+ * @param unread the reasons why optional references could not be read, by field
+ * @param lines the line of each field
+ */
+record DeclaredEntry(
+        String name,
+        int line,
+        Map<String, List<String>> values,
+        Map<String, String> unread,
+        Map<String, Integer> lines) {
+    DeclaredEntry(String name, int line) {
+        this(name, line, new LinkedHashMap<>(), new LinkedHashMap<>(), new HashMap<>());
+    }
+
+    int lineOf(String field) {
+        return lines.getOrDefault(field, line);
+    }
+
+    /** Omits the values, which include secrets. */
+    @Override
+    public String toString() {
+        return name;
+    }
+}

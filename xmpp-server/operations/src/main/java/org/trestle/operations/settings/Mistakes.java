@@ -1,0 +1,87 @@
+package org.trestle.operations.settings;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.trestle.base.error.CategorizedFailure;
+import org.trestle.base.text.TerminalEscaper;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Collects the mistakes in a settings file, so that the operator sees all of them at once. */
+final class Mistakes {
+    private static final int MAX_SHOWN = 50;
+    private static final int MAX_MESSAGE_CHARS = 600;
+
+    @FunctionalInterface
+    interface Check {
+        void run() throws ConsoleException, IOException;
+    }
+
+    private record Mistake(int line, String text) {}
+
+    private final String file;
+    private final List<Mistake> shown = new ArrayList<>();
+    private int count;
+
+    Mistakes(String file) {
+        this.file = file;
+    }
+
+    /** Returns the beginning of a message about a setting. */
+    String where(int line, String setting) {
+        return file + ", line " + line + ": " + setting + ": ";
+    }
+
+    void add(int line, String setting, String problem) {
+        if (count++ < MAX_SHOWN) {
+            String text = where(line, setting) + withoutOutcome(problem);
+            shown.add(new Mistake(
+                    line, text.length() > MAX_MESSAGE_CHARS ? text.substring(0, MAX_MESSAGE_CHARS) + "…" : text));
+        }
+    }
+
+    int count() {
+        return count;
+    }
+
+    /** Runs a check, and records its refusal. */
+    void check(int line, String setting, Check check) throws IOException {
+        try {
+            check.run();
+        } catch (ConsoleException | IllegalArgumentException refused) {
+            add(line, setting, String.valueOf(refused.getMessage()));
+        } catch (RuntimeException failure) {
+            if (!(failure instanceof CategorizedFailure refused)) {
+                throw failure;
+            }
+            add(line, setting, refused.operatorMessage());
+        }
+    }
+
+    /** Removes a command's statement that it has changed nothing, which need not be true of the whole file. */
+    static String withoutOutcome(String message) {
+        return message.replaceAll("[;.] [Nn]othing was changed", "");
+    }
+
+    /** Fails if there is a mistake. A person gets several mistakes on separate lines, and a program gets them in the error. */
+    void requireNone(ConsoleRequest request) throws ConsoleException {
+        if (count == 0) {
+            return;
+        }
+        List<String> lines = shown.stream()
+                .sorted(Comparator.comparingInt(Mistake::line))
+                .map(Mistake::text)
+                .toList();
+        if (count == 1) {
+            throw new ConsoleException(lines.get(0) + "; nothing was changed");
+        }
+        String summary = file + " has " + count + " mistakes; nothing was changed";
+        if (request.batch()) {
+            throw new ConsoleException(String.join("\n", lines) + "\n" + summary);
+        }
+        lines.forEach(line -> request.progress(TerminalEscaper.of(line)));
+        throw new ConsoleException(summary);
+    }
+}

@@ -1,0 +1,161 @@
+package org.trestle.operations.settings;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SettingsSection;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
+import org.trestle.runtime.console.ApiCommandCall;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.DataLossGuard;
+import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Compares a settings file with the cluster, and applies it. Each instance serves one command, on that command's thread. */
+final class Reconciler {
+    static final String PRUNE = "--prune";
+
+    private static final Logger log = LoggerFactory.getLogger(Reconciler.class);
+
+    private final NodeContext node;
+    private final ConsoleRequest request;
+    private final Mistakes mistakes;
+    private final Map<String, SectionReconciler<?>> sections = new LinkedHashMap<>();
+    private final Map<String, SettingChange> applied = new LinkedHashMap<>();
+
+    Reconciler(
+            NodeContext node,
+            ConsoleRequest request,
+            Mistakes mistakes,
+            CommandDispatcher commands,
+            List<SettingsSection<?>> known,
+            Map<String, DeclaredSection> declared) {
+        this.node = node;
+        this.request = request;
+        this.mistakes = mistakes;
+        known.forEach(section -> sections.put(
+                section.name(), new SectionReconciler<>(this, section, commands, declared.get(section.name()))));
+    }
+
+    NodeContext node() {
+        return node;
+    }
+
+    boolean prunes() {
+        return request.has(PRUNE);
+    }
+
+    SectionReconciler<?> section(String name) {
+        return Objects.requireNonNull(sections.get(name), name);
+    }
+
+    /** Checks the whole file against the latest state of the cluster, and returns the differences. */
+    List<SettingChange> plan() throws ConsoleException, IOException {
+        ReadBarrier.require(node.cluster());
+        sections.values().forEach(SectionReconciler::refresh);
+        sections.values().forEach(SectionReconciler::announceImplied);
+        for (SectionReconciler<?> section : sections.values()) {
+            section.check(mistakes);
+        }
+        mistakes.requireNone(request);
+        return changes();
+    }
+
+    private List<SettingChange> changes() throws ConsoleException {
+        List<SettingChange> changes = new ArrayList<>();
+        for (SectionReconciler<?> section : sections.values()) {
+            changes.addAll(section.changes());
+        }
+        return changes;
+    }
+
+    /** Makes the changes, verifies the result, and returns them. Entries are deleted only after all others have been written. */
+    List<SettingChange> apply() throws ConsoleException, IOException {
+        if (plan().isEmpty()) {
+            return List.of();
+        }
+        List<SectionReconciler<?>> all = List.copyOf(sections.values());
+        for (SectionReconciler<?> section : all) {
+            section.apply();
+        }
+        for (int i = all.size() - 1; i >= 0; i--) {
+            all.get(i).prune();
+        }
+        // A command can also change an earlier section, as the setup of Jitsi Meet does with its domains.
+        for (SectionReconciler<?> section : all) {
+            section.apply();
+        }
+        List<SettingChange> rest = changes();
+        if (!rest.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "the file was applied, but " + rest.get(0).setting()
+                            + " differs again; either another setting in the file contradicts it, or somebody has just changed it");
+        }
+        return List.copyOf(applied.values());
+    }
+
+    List<String> kept() throws ConsoleException {
+        List<String> kept = new ArrayList<>();
+        for (SectionReconciler<?> section : sections.values()) {
+            kept.addAll(section.kept());
+        }
+        return kept;
+    }
+
+    List<String> notCompared() {
+        return sections.values().stream()
+                .flatMap(section -> section.notCompared().stream())
+                .toList();
+    }
+
+    /** Runs a command for the caller, who has the permission to apply. Its result is discarded, because that may show a secret. */
+    void run(ConsoleCommand<?> command, Map<String, List<String>> fields, SettingChange change, int line)
+            throws ConsoleException, IOException {
+        log.info(
+                "user={} runs \"{}\" for the setting {}",
+                Objects.requireNonNullElse(request.caller(), "(console)"),
+                command.words(),
+                change.setting());
+        try {
+            ApiCommandCall.run(
+                            command.with(ConsoleCommand.ChangeDetector.ALWAYS),
+                            fields,
+                            request.caller(),
+                            ConsoleCommand.Permission.CHANGE)
+                    .notes()
+                    .forEach(request::progress);
+            // The next command may need a service that this one has reconfigured, which happens on the thread of the
+            // local settings.
+            node.localSettings().runAndWait(() -> {});
+        } catch (ConsoleException refused) {
+            String reason = Mistakes.withoutOutcome(String.valueOf(refused.getMessage()));
+            throw failure(
+                    refused.category(),
+                    line,
+                    change,
+                    "\"" + command.words() + "\" failed: " + reason
+                            + (reason.contains(DataLossGuard.FORCE)
+                                    ? "; only that command itself has this option"
+                                    : ""));
+        }
+        applied.putIfAbsent(change.setting(), change);
+        sections.values().forEach(SectionReconciler::refresh);
+    }
+
+    ConsoleException failure(ErrorCategory category, int line, SettingChange change, String problem) {
+        return new ConsoleException(
+                category,
+                mistakes.where(line, change.setting()) + problem + ". Settings changed so far: " + applied.size()
+                        + "; applying the file again continues from here");
+    }
+}

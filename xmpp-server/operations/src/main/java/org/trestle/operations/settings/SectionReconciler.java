@@ -1,0 +1,310 @@
+package org.trestle.operations.settings;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingType.Trait;
+import org.trestle.admin.capability.SettingsSection;
+import org.trestle.admin.capability.SettingsSection.Action;
+import org.trestle.admin.capability.SettingsSection.Field;
+import org.trestle.admin.capability.SettingsSection.Shape;
+import org.trestle.admin.capability.SettingsSection.View;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Checks one section of a settings file against the cluster, and runs the commands that make them equal. */
+final class SectionReconciler<T> {
+    private final Reconciler file;
+    private final SettingsSection<T> section;
+    private final List<CommandTemplate> templates;
+
+    /** Null if the file omits the section, which is then neither changed nor pruned. */
+    private final @Nullable DeclaredSection declared;
+
+    private final Map<String, DeclaredEntry> entries;
+    private final Set<String> implied = new HashSet<>();
+    private @Nullable View<T> view;
+
+    SectionReconciler(
+            Reconciler file,
+            SettingsSection<T> section,
+            CommandDispatcher commands,
+            @Nullable DeclaredSection declared) {
+        this.file = file;
+        this.section = section;
+        this.templates = CommandTemplate.of(section, commands);
+        this.declared = declared;
+        this.entries = declared == null ? Map.of() : declared.entries();
+    }
+
+    SettingsSection<T> section() {
+        return section;
+    }
+
+    boolean has(Action action, String field) {
+        return templates.stream()
+                .anyMatch(template ->
+                        template.action() == action && template.fields().contains(field));
+    }
+
+    /** Discards what has been read from the cluster. */
+    void refresh() {
+        view = null;
+    }
+
+    private View<T> view() {
+        if (view == null) {
+            view = section.read(file.node());
+        }
+        return view;
+    }
+
+    private String key(String name) {
+        try {
+            return section.keyType().identity().parse(name);
+        } catch (ConsoleException invalid) {
+            throw new IllegalStateException("every name must have an identity", invalid);
+        }
+    }
+
+    EntryComparison<T> compare(String name) {
+        return new EntryComparison<>(
+                file,
+                this,
+                entries.getOrDefault(key(name), new DeclaredEntry(name, 0)),
+                view().finder().of(name));
+    }
+
+    boolean declares(String name) {
+        return entries.containsKey(key(name)) || implied.contains(key(name));
+    }
+
+    boolean exists(String name) {
+        return declares(name) || (!prunes() && view().finder().of(name) != null);
+    }
+
+    private boolean prunes() {
+        return declared != null && file.prunes() && section.has(Action.REMOVE);
+    }
+
+    private List<String> surplus() {
+        return view().names().get().stream()
+                .filter(name -> !declares(name))
+                .sorted()
+                .toList();
+    }
+
+    /** Tells the other sections which of their entries the remaining entries of this one bring with them. */
+    void announceImplied() {
+        section.implied().forEach((other, names) -> {
+            SectionReconciler<?> target = file.section(other);
+            Stream.concat(entries.keySet().stream(), prunes() ? Stream.<String>empty() : surplus().stream())
+                    .flatMap(name -> names.apply(compare(name)).stream())
+                    .forEach(name -> target.implied.add(target.key(name)));
+        });
+    }
+
+    void check(Mistakes mistakes) throws ConsoleException, IOException {
+        Map<List<String>, Integer> uniqueValues = new HashMap<>();
+        for (DeclaredEntry entry : entries.values()) {
+            EntryComparison<T> comparison = compare(entry.name());
+            SettingChange change = comparison.change();
+            Set<String> differing = change == null ? Set.of() : change.fields().keySet();
+            String path = SettingsFileWriter.path(section, entry.name());
+            int before = mistakes.count();
+            if (change != null) {
+                mistakes.check(entry.line(), path, () -> requireTargets(section.keyType(), List.of(entry.name())));
+            }
+            for (Field<T> field : section.fields().values()) {
+                int line = entry.lineOf(field.name());
+                mistakes.check(line, SettingsFileWriter.path(section, entry.name(), field.name()), () -> {
+                    checkField(entry, comparison, field, differing);
+                    String value = field.type().is(Trait.UNIQUE) ? comparison.text(field.name()) : "";
+                    Integer other =
+                            value.isEmpty() ? null : uniqueValues.putIfAbsent(List.of(field.name(), value), line);
+                    if (other != null) {
+                        throw new ConsoleException("line " + other + " has the same value");
+                    }
+                });
+            }
+            if (change != null && mistakes.count() == before) {
+                for (SettingsSection.Check<T> check : section.checks()) {
+                    mistakes.check(entry.line(), path, () -> check.check(comparison));
+                }
+            }
+        }
+    }
+
+    private void checkField(DeclaredEntry entry, EntryComparison<T> comparison, Field<T> field, Set<String> differing)
+            throws ConsoleException {
+        String name = field.name();
+        String unread = entry.unread().get(name);
+        if (unread != null && comparison.text(name).isEmpty()) {
+            throw new ConsoleException("the cluster does not have it yet, and " + unread);
+        }
+        if (comparison.stored() == null
+                && field.type().is(Trait.REQUIRED)
+                && !entry.values().containsKey(name)) {
+            throw new ConsoleException("a new entry needs this field");
+        }
+        List<CommandTemplate> called = templates.stream()
+                .filter(template -> template.fields().contains(name) && comparison.calls(template, differing))
+                .toList();
+        if (comparison.isWithheld(name)
+                && called.stream().anyMatch(template -> EntryComparison.passes(template, name, differing))) {
+            throw new ConsoleException(
+                    "a change of this entry needs this field again" + (unread == null ? "" : ", but " + unread));
+        }
+        if (comparison.stored() != null
+                && differing.contains(name)
+                && templates.stream()
+                        .noneMatch(template -> template.action() != Action.ADD
+                                && template.fields().contains(name))) {
+            throw new ConsoleException("this field of an existing entry cannot be changed");
+        }
+        if (differing.contains(name) || file.prunes()) {
+            requireTargets(field.type(), entry.values().getOrDefault(name, List.of()));
+        }
+    }
+
+    private void requireTargets(SettingType type, List<String> names) throws ConsoleException {
+        String target = type.target();
+        if (target == null || type.is(Trait.MAY_BE_UNKNOWN)) {
+            return;
+        }
+        List<String> unknown = names.stream()
+                .filter(name -> !file.section(target).exists(name))
+                .toList();
+        if (!unknown.isEmpty()) {
+            throw new ConsoleException(
+                    "add " + String.join(", ", unknown) + " to the section " + target + ", or correct the name");
+        }
+    }
+
+    List<SettingChange> changes() throws ConsoleException {
+        List<SettingChange> changes = new ArrayList<>();
+        for (DeclaredEntry entry : entries.values()) {
+            Stream.ofNullable(compare(entry.name()).change()).forEach(changes::add);
+        }
+        if (prunes()) {
+            surplus().forEach(name -> changes.add(removal(name)));
+        }
+        return changes;
+    }
+
+    private SettingChange removal(String name) {
+        return new SettingChange(SettingChange.Kind.REMOVE, SettingsFileWriter.path(section, name), Map.of());
+    }
+
+    /** Returns the entries and items that stay in the cluster although this section of the file lacks them. */
+    List<String> kept() throws ConsoleException {
+        List<String> kept = new ArrayList<>();
+        if (declared != null && !prunes() && (section.shape() == Shape.NAMED || section.has(Action.PUT))) {
+            surplus().forEach(name -> kept.add(SettingsFileWriter.path(section, name)));
+        }
+        for (DeclaredEntry entry : entries.values()) {
+            for (String field : entry.values().keySet()) {
+                if (has(Action.ADD_ITEMS, field) && !(file.prunes() && has(Action.REMOVE_ITEMS, field))) {
+                    compare(entry.name())
+                            .surplusItems(field)
+                            .forEach(item ->
+                                    kept.add(SettingsFileWriter.path(section, entry.name(), field) + ": " + item));
+                }
+            }
+        }
+        return kept;
+    }
+
+    /** Returns the optional references that could not be read, each with the reason. */
+    List<String> notCompared() {
+        return entries.values().stream()
+                .flatMap(entry -> entry.unread().entrySet().stream()
+                        .map(field -> SettingsFileWriter.path(section, entry.name(), field.getKey()) + ": "
+                                + field.getValue()))
+                .toList();
+    }
+
+    void apply() throws ConsoleException, IOException {
+        for (DeclaredEntry entry : entries.values()) {
+            SettingChange change = compare(entry.name()).change();
+            if (change != null) {
+                apply(entry, change);
+            }
+        }
+    }
+
+    private void apply(DeclaredEntry entry, SettingChange planned) throws ConsoleException, IOException {
+        SettingChange rest = planned;
+        for (CommandTemplate template : templates) {
+            EntryComparison<T> comparison = compare(entry.name());
+            Set<String> differing = rest.fields().keySet();
+            if (comparison.calls(template, differing)) {
+                int line = comparison.stored() == null
+                        ? entry.line()
+                        : differing.stream()
+                                .filter(template.fields()::contains)
+                                .mapToInt(entry::lineOf)
+                                .min()
+                                .orElse(entry.line());
+                for (Map<String, List<String>> arguments : calls(template, comparison, differing)) {
+                    file.run(template.command(), template.call(section, arguments), planned, line);
+                }
+                rest = compare(entry.name()).change();
+                if (rest == null) {
+                    return;
+                }
+            }
+        }
+        throw file.failure(
+                ErrorCategory.CONFLICT,
+                entry.line(),
+                rest,
+                "the cluster still differs after the commands have run " + rest.fields()
+                        + "; write the values as \"settings export\" shows them");
+    }
+
+    private List<Map<String, List<String>>> calls(
+            CommandTemplate template, EntryComparison<T> comparison, Set<String> differing) throws ConsoleException {
+        Map<String, List<String>> arguments = comparison.arguments(template, differing);
+        if (template.action() != Action.ADD_ITEMS && template.action() != Action.REMOVE_ITEMS) {
+            return List.of(arguments);
+        }
+        String field = template.fields().iterator().next();
+        List<String> items = template.action() == Action.ADD_ITEMS
+                ? comparison.missingItems(field)
+                : comparison.identities(field, comparison.surplusItems(field));
+        List<Map<String, List<String>>> calls = new ArrayList<>();
+        for (int from = 0; from < items.size(); from += template.maxItems()) {
+            arguments.put(field, items.subList(from, Math.min(items.size(), from + template.maxItems())));
+            calls.add(Map.copyOf(arguments));
+        }
+        return calls;
+    }
+
+    void prune() throws ConsoleException, IOException {
+        if (declared == null || !prunes()) {
+            return;
+        }
+        for (String name : surplus()) {
+            for (CommandTemplate template : templates) {
+                EntryComparison<T> comparison = compare(name);
+                if (template.action() == Action.REMOVE && comparison.stored() != null) {
+                    file.run(
+                            template.command(),
+                            template.call(section, comparison.arguments(template, Set.of())),
+                            removal(name),
+                            declared.line());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,251 @@
+package org.trestle.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.accounts.AdministratorCredential;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Tables;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.runtime.console.ByteSizeFormat;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The checks of a settings file, and what applying it leaves alone. */
+final class SettingsFileTest {
+    private static final String BRIDGE =
+            "domain = example.com\ncall-bridges.cb1 { secret { file = secret }, manages-users = true }\n";
+
+    private final SettingsOperator operator = new SettingsOperator();
+    private FakeNode fake;
+    private CommandDispatcher node;
+
+    @TempDir
+    Path place;
+
+    @BeforeEach
+    void start() throws IOException {
+        fake = new FakeNode(Files.createTempDirectory(place, "node"));
+        fake.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        node = fake.commands();
+    }
+
+    private long logIndex() {
+        return fake.cluster().tables().image().index();
+    }
+
+    private String refusal(String text) throws IOException {
+        operator.save("s.conf", text);
+        long before = logIndex();
+        SettingsOperator.Result result = operator.attempt(node, "settings apply s.conf");
+        assertEquals(1, result.exit(), result.text());
+        assertEquals(before, logIndex(), result.text());
+        return result.text();
+    }
+
+    @Test
+    void aMistakeIsNamedWithItsLineBeforeAnythingChanges() throws IOException {
+        String cases = """
+                regisration = true | did you mean
+                registration = maybe | true or false
+                motd = 'hello' | quotation mark
+                motd = [a] | expected one value
+                domains { example.org {} } | double quotes
+                domains = [a] | expected a section
+                accounts { bob@example.com {} } | double quotes
+                accounts."bob@example.org" {} | add example.org to the section domains
+                call-bridges.cb2.secret = a-secret-that-must-never-be-shown | { file = PATH }
+                call-bridges.cb2.secret { file = absent } | no file ./absent
+                call-bridges.cb2.secret { url = x } | { env = NAME }
+                call-bridges.cb2 {} | needs this field
+                call-bridges.CB1 {} | another spelling
+                call-bridges.conference.secret { file = secret } | MUC service
+                components.cb1.secret { file = secret } | in use
+                operators.ops { role = root } | admin, audit or api
+                groups.sales.members = ["bob@example.com"] | section accounts
+                rooms."a@chat.example.com" {} | hosts no rooms
+                rooms."a@conference.example.com" { owners = ["a@b.example"], members = ["a@b.example"] } | in both
+                spaces { a.call-id = 1, b.call-id = 1 } | same value
+                spaces.a.call-id = "#" | the call ID must be
+                spaces.a.waiting-room = true | needs an owner
+                upload.file = 5G | at most 4 GiB
+                turn.lifetime = 10 | from 1m
+                space-branding.logo { file = secret } | PNG
+                include "secret" | cannot include
+                include required(file("secret")) | cannot include
+                include classpath("reference.conf") | cannot include
+                motd = ${PATH} | not available
+                contact.abuse = [${?PATH}] | not available
+                contact.abuse += x | not available
+                """;
+        for (String each : cases.lines().toList()) {
+            String[] parts = each.split(" \\| ");
+            String shown = refusal(BRIDGE + parts[0] + "\n");
+            assertTrue(shown.contains("s.conf, line 3: ") && shown.contains(parts[1]), each + "\n" + shown);
+        }
+        assertTrue(refusal("# nothing\n").contains("has no settings"));
+        assertTrue(refusal("a.".repeat(50_000) + "a = 1").contains("too many dots"));
+        assertTrue(refusal("a {".repeat(50_000)).contains("too deeply"));
+        assertTrue(refusal("archive = 2\nregistration = 3").matches("(?s).*line 1: .*\n.*line 2: .*2 mistakes.*"));
+    }
+
+    @Test
+    void noSpellingOfAnIncludeIsLoaded() throws IOException {
+        Path included = Files.writeString(place.resolve("included.conf"), "motd = included");
+        for (String blank : List.of(" ", "\n", "\u00a0", "\ufeff")) {
+            for (String source : List.of(
+                    "url(\"" + included.toUri() + "\")", "file(\"" + included + "\")", "\"" + included + "\"")) {
+                refusal(BRIDGE + "include" + blank + source);
+            }
+        }
+    }
+
+    @Test
+    void aRemoteOperatorCannotUseReferences() throws IOException {
+        CommandDispatcher.ConsoleUser admin =
+                new CommandDispatcher.ConsoleUser(ConsoleCommand.Permission.CHANGE, true, "ops");
+        for (String reference : List.of("file = secret", "env = SECRET", "file = secret, optional = true")) {
+            operator.save("s.conf", "call-bridges.cb1.secret { " + reference + " }");
+            assertTrue(operator.attempt(node, "settings apply s.conf", admin)
+                    .text()
+                    .contains("not read over SSH or HTTPS"));
+        }
+        operator.save("s.conf", "motd = hello");
+        CommandDispatcher.ConsoleUser audit =
+                new CommandDispatcher.ConsoleUser(ConsoleCommand.Permission.LOOK, true, "eve");
+        assertTrue(operator.attempt(node, "settings apply s.conf", audit).text().contains("read-only"));
+        assertEquals(0, operator.attempt(node, "settings apply s.conf", admin).exit());
+        assertTrue(operator.attempt(node, "settings export", audit).text().contains("motd = \"hello\""));
+    }
+
+    @Test
+    void aSecondRunWritesNothingAndANewSecretKeepsTheRights() throws IOException {
+        String file = BRIDGE + "operators.ops { role = admin, password { env = SECRET } }";
+        assertTrue(operator.apply(node, file, ""));
+        long before = logIndex();
+        assertFalse(operator.apply(node, file, " --prune"));
+        operator.save("secret", "the-next-secret");
+        assertTrue(operator.run(node, "settings diff s.conf").endsWith("differ: 2\n"));
+        assertEquals(before, logIndex());
+
+        assertTrue(operator.apply(node, "call-bridges.cb1.secret { file = secret }", ""));
+        assertTrue(operator.run(node, "xmpp callbridge list --show-secrets")
+                .matches("(?s).*the-next-secret.*Manages users.*"));
+    }
+
+    @Test
+    void aDemotionEndsTheOperatorsInvitations() throws IOException {
+        operator.apply(node, "operators.ops { role = admin, password { file = secret } }", "");
+        Tables tables = fake.cluster().tables();
+        AdministratorCredential creator = AdministratorCredential.of(tables, fake.accounts(), "ops");
+        assertFalse(creator.isRevoked(tables, fake.accounts()));
+        operator.apply(node, "operators.ops.role = audit", "");
+        assertTrue(creator.isRevoked(tables, fake.accounts()));
+    }
+
+    @Test
+    void onlyTheSectionsOfTheFileArePrunedAndOnlyOnRequest() throws IOException {
+        operator.apply(
+                node,
+                BRIDGE
+                        + "spaces.a {}, accounts.\"bob@example.com\".admin = true, groups.g.members = [\"bob@example.com\"]",
+                "");
+        fake.spaces()
+                .spaces()
+                .add(
+                        Map.of(
+                                MeetingSpaceField.URI,
+                                "own",
+                                MeetingSpaceField.OWNER_JID,
+                                "bob@example.com",
+                                MeetingSpaceField.PERSONAL,
+                                "true"),
+                        MeetingSpaceStore.Generate.NOTHING)
+                .toCompletableFuture()
+                .join();
+        String less = "spaces {}, accounts {}, domains {}, groups.g.members = []";
+        assertFalse(operator.apply(node, less, ""));
+        assertEquals("""
+                change groups.g
+                    members: remove ["bob@example.com"]
+                remove spaces.a
+                kept, although not in the file: accounts."bob@example.com"
+                SUCCESS: settings changed: 2
+                """, operator.run(node, "settings apply s.conf --prune"));
+        operator.run(node, "space show own");
+        assertTrue(refusal("spaces.own.name = Taken").contains("another space"));
+        assertTrue(refusal("domain = example.org").contains("--prune"));
+    }
+
+    @Test
+    void storageServicesSurviveAnExportAndKeepTheirSecretsAndData() throws IOException {
+        operator.apply(node, """
+                postgres { url = "postgres://db.example.com/trestle", user = trestle, password { file = secret }, keep-days = 3 }
+                upload-s3 { url = "https://S3.example.com:443/bucket/files", access-key { file = secret }, secret { file = secret }, region = west }
+                """, "");
+        String export = operator.run(node, "settings export");
+        start();
+        operator.supplySecrets(export, any -> "secret");
+        assertTrue(operator.apply(node, export, ""));
+        assertEquals(export, operator.run(node, "settings export"));
+
+        assertTrue(refusal("postgres.url = \"postgres://other.example.com/trestle\"")
+                .contains("postgres.password: a change of this entry needs"));
+        operator.save("s.conf", "\npostgres {}");
+        assertTrue(operator.attempt(node, "settings apply s.conf --prune")
+                .text()
+                .matches("(?s).*line 2.*would permanently delete.*"));
+        assertEquals(export, operator.run(node, "settings export"));
+    }
+
+    @Test
+    void aRunThatFailedHalfwayContinues() throws IOException {
+        operator.save("s.conf", BRIDGE + "strangers = local");
+        fake.level = Cluster.LEVEL_STORE_AND_QUOTAS;
+        assertTrue(operator.attempt(node, "settings apply s.conf")
+                .text()
+                .matches("(?s).*line 3.*older release.*changed so far: 2.*"));
+        fake.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        assertEquals(
+                "change strangers: \"everyone\" -> \"local\"\nSUCCESS: settings changed: 1\n",
+                operator.run(node, "settings apply s.conf"));
+    }
+
+    @Test
+    void theEncodingAndTheLineEndsDoNotMatter() throws IOException {
+        String text = BRIDGE + "motd = \"Grüße\"\n";
+        operator.apply(node, text, "");
+        operator.save("conf/secret", "\ufeff" + SettingsOperator.SECRET + "\r\n");
+        operator.files.remove("secret");
+        for (Charset charset : List.of(UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+            operator.files.put("conf/s.conf", ("\ufeff" + text.replace("\n", "\r\n")).getBytes(charset));
+            assertEquals("Settings that differ: 0\n", operator.run(node, "settings diff conf/s.conf"));
+        }
+    }
+
+    @Test
+    void everySizeIsExportedExactly() throws ConsoleException {
+        Random random = new Random(1);
+        for (int i = 0; i < 10_000; i++) {
+            String typed =
+                    random.nextInt(1 << random.nextInt(20)) + "." + (1 + random.nextInt(999)) + "kmgt".charAt(i % 4);
+            long bytes = ByteSizeFormat.parse(typed, typed);
+            assertEquals(bytes, ByteSizeFormat.parse(typed, ByteSizeFormat.formatExactly(bytes)), typed);
+        }
+    }
+}
