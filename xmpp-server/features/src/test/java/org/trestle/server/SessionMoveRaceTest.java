@@ -24,6 +24,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Reproduces what the delivery simulation has found in the move of a session to another node. */
@@ -78,6 +79,25 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         loseNode(0);
         assertEquals(List.of(), cluster.node(2).directory.bindings(BOB));
         carol.expectIq(Iq.Type.ERROR, "queued");
+    }
+
+    @Test
+    void aStandbyReroutesTheReplicaThatItHasHandedToANodeThatIsLost() throws Exception {
+        String id = enabled(bob);
+        sendDirectly(alice, "queued");
+        bob.expectMessage("queued");
+        TestCluster.Node next = cluster.node(0);
+        next.standbyAcksBlocked = true; // The node cannot record its next standby.
+        next.dropsFrames = FrameType::isReplication;
+        loseNode(1);
+        resumed(bob, 0, id, 0, 0);
+
+        loseNode(0);
+
+        assertEquals(List.of(), cluster.node(2).directory.bindings(BOB));
+        TestCluster.awaitCondition(
+                "the message is stored",
+                () -> cluster.node(2).tables.rows(OFFLINE, "").size() == 1);
     }
 
     @Test
@@ -300,7 +320,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     private void sendDirectly(Peer from, String body) {
-        chat(from, bob.jid.toString(), "<body>" + body + "</body><no-store xmlns='urn:xmpp:hints'/>");
+        chat(from, bob.jid.toString(), "<body>" + body + "</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
     }
 
     @Test

@@ -2,6 +2,7 @@ package org.trestle.xmpp.replication;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +29,13 @@ final class ExpectedReplicas {
     /**
      * @param move the move that has brought the session to the node, or null if it was bound there
      * @param isSpare whether the node had another standby at that time
+     * @param standby the node's standby on record at that time
      */
-    private record Expectation(NodeId node, @Nullable SessionMove move, boolean isSpare) {}
+    private record Expectation(
+            NodeId node,
+            @Nullable SessionMove move,
+            boolean isSpare,
+            @Nullable NodeId standby) {}
 
     private final Map<String, Expectation> expectations = new ConcurrentHashMap<>();
     private final BoundedSessionReplicaMap collected;
@@ -44,12 +50,12 @@ final class ExpectedReplicas {
     }
 
     /** Starts to collect stanzas for a session, unless memory is short. */
-    void add(Binding binding, @Nullable SessionMove move, boolean isSpare) {
+    void add(Binding binding, @Nullable SessionMove move, boolean isSpare, @Nullable NodeId standby) {
         if (!budget.admits(0, Priority.ANONYMOUS)) {
             return;
         }
         String session = binding.session();
-        Expectation expectation = new Expectation(binding.node(), move, isSpare);
+        Expectation expectation = new Expectation(binding.node(), move, isSpare, standby);
         synchronized (adding) {
             SessionReplica early = move == null ? null : collected.remove(move.id());
             expectations.put(session, expectation);
@@ -90,6 +96,12 @@ final class ExpectedReplicas {
     boolean isSpare(String session) {
         Expectation expectation = expectations.get(session);
         return expectation != null && expectation.isSpare;
+    }
+
+    /** Returns whether the node has recorded no other standby since, to which the snapshot could have gone. */
+    boolean hasSameStandby(String session, @Nullable NodeId standby) {
+        Expectation expectation = expectations.get(session);
+        return expectation != null && Objects.equals(expectation.standby, standby);
     }
 
     boolean contains(String session) {

@@ -262,7 +262,7 @@ final class ReplicaStore implements SessionReplicas {
             return;
         }
         if (move == null || !hasSnapshotAfter(binding.session(), move)) {
-            expected.add(binding, move, isSpare);
+            expected.add(binding, move, isSpare, cluster.standbys().standbyOf(binding.node()));
             if (move != null) {
                 endpoints.invalidateLookups();
             }
@@ -486,7 +486,7 @@ final class ReplicaStore implements SessionReplicas {
             cluster.bus().loop().execute(() -> {
                 synchronized (collected) {
                     collected.stopFollowingLog(move.index);
-                    collected.rerouteUnacknowledged(router, session);
+                    collected.rerouteUnacknowledged(router, session, timers.now());
                     collected.rerouteFromLog(router, session, timers.now());
                 }
             });
@@ -498,7 +498,7 @@ final class ReplicaStore implements SessionReplicas {
                 .exceptionally(failure -> replica)
                 .thenAccept(complete -> cluster.bus().loop().execute(() -> {
                     synchronized (complete) {
-                        complete.rerouteUnacknowledged(router, session);
+                        complete.rerouteUnacknowledged(router, session, timers.now());
                     }
                 }));
     }
@@ -509,10 +509,20 @@ final class ReplicaStore implements SessionReplicas {
      */
     void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         // A node without a standby was lost while the session moved to it, so the replica from before is the last copy.
-        boolean isLostInMove = departures.remove(binding.session()) != null
-                && cause == ClusterSessionDirectory.Cause.NODE_LOST
-                && expected.isMoving(binding.session())
-                && !expected.isSpare(binding.session());
+        SessionMove unfinished =
+                cause == ClusterSessionDirectory.Cause.NODE_LOST && !expected.isSpare(binding.session())
+                        ? expected.moveTo(binding.session(), binding.node())
+                        : null;
+        boolean isLostInMove = departures.remove(binding.session()) != null && unfinished != null;
+        if (unfinished != null
+                && unfinished.standby() == null
+                && unfinished.from().equals(cluster.self())
+                && expected.hasSameStandby(binding.session(), cluster.standbys().standbyOf(binding.node()))) {
+            // No other node had a replica, so the last copy is the state that this node has handed over.
+            handovers
+                    .fetch(unfinished.id())
+                    .thenAccept(state -> rerouteUnacknowledged(binding.session(), SessionReplica.readHandover(state)));
+        }
         if (awaitingFrames.containsKey(binding.session())) {
             return; // The session's new node still gets the replica, and reroutes its stanzas.
         }

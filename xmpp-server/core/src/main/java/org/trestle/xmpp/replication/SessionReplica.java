@@ -527,9 +527,10 @@ final class SessionReplica {
     }
 
     /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
-    void rerouteUnacknowledged(FailoverRouting router, String session) {
+    void rerouteUnacknowledged(FailoverRouting router, String session, Instant now) {
         for (UnacknowledgedQueue.SentStanza sent : unacknowledged()) {
-            router.rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session);
+            router.rerouteUnacknowledged(
+                    sent.stanza(), sent.copy(), sent.isFromLog() ? now : sent.at(), sent.position(), session);
         }
     }
 
