@@ -153,7 +153,7 @@ final class LimitsPage {
                 An IQ request is charged to its principal, and an HTTP request to its network. The class of call bridges is exempt. Available presence, non-stanza
                 elements and the end of a subscription are charged, but never refused. So are the responses to the server's own
                 requests, except that those of another server are dropped at its limit. A session's first presence for a component's address costs a
-                replicated write. Messages, other directed presence, the HTTP
+                replicated write, or is delivered without one. Messages, other directed presence, the HTTP
                 requests of an authenticated BOSH session, WebSocket upgrades and uploads cost no units; their connections and budgets limit them.
                 """);
         page.row("Handler", "Open to", "Cost", "Units");

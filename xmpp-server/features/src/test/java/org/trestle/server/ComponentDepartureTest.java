@@ -1,8 +1,8 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,10 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.KeyedRateLimiter;
-import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.protocol.stanza.Stanza;
 
 /** A call bridge learns who has left, whichever of its connections had received their presence. */
 final class ComponentDepartureTest extends PictureFixture {
@@ -229,37 +227,40 @@ final class ComponentDepartureTest extends PictureFixture {
     }
 
     @Test
-    void aJoinThatTheDirectoryCannotListIsRefusedUntilAnotherAddressIsLeft() throws Exception {
-        List<Jid> calls = IntStream.range(0, 9)
-                .mapToObj(i -> Jid.of(i + "@cb1.trestle.test/" + "x".repeat(950)))
+    void aBridgeOnANewNodeLearnsOfTheDeparturesFromMoreAddressesThanTheDirectoryLists() throws Exception {
+        List<Jid> calls = IntStream.range(0, 1_000)
+                .mapToObj(i -> Jid.of(i + "@cb1.trestle.test/" + "x".repeat(40)))
                 .toList();
-        calls.forEach(call -> alice.send(JOIN.withTo(call)));
-        assertRefused(calls.get(8), "limit of directed presence for components");
-        alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, calls.get(0))).send(JOIN.withTo(calls.get(8)));
-        for (Jid call : calls.subList(0, 8)) {
+        for (Jid call : calls) {
+            alice.send(JOIN.withTo(call));
             assertEquals(call, bridge.expect().to());
         }
-        bridge.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
-        assertEquals(calls.get(8), bridge.expect().to());
+        pass(1);
+        loseNode(2);
+        bridge = cluster.addNode().component("cb1");
+        pass(3);
+        received(bridge);
+        loseNode(0);
+        Set<Jid> remaining = new HashSet<>(calls);
+        while (!remaining.isEmpty()) {
+            Presence next = (Presence) bridge.expect();
+            assertEquals(Presence.Type.UNAVAILABLE, next.type());
+            remaining.remove(next.to());
+        }
     }
 
     @Test
-    void onlyANewJoinIsRefusedWhenTheSenderHasMadeTooManyRequests() throws Exception {
-        alice.send(JOIN);
-        bridge.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+    void aJoinBeyondTheSendersAllowanceIsTrackedWithoutACommit() throws Exception {
         KeyedRateLimiter allowances =
                 cluster.node(0).core.features().requestCosts().allowances();
         allowances.charge(alice.endpoint().principal(), allowances.limit().burst());
-        Jid other = Jid.of("other@cb1.trestle.test");
-        alice.send(JOIN.withTo(other)).send(JOIN).send(LOGOUT.withTo(CALL));
-        assertRefused(other, RequestCostLimiter.REFUSAL);
-        assertEquals(CALL, bridge.expect().to());
-        bridge.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
-    }
-
-    private void assertRefused(Jid address, String text) throws Exception {
-        Stanza error = alice.expect();
-        assertEquals(address, error.from());
-        assertTrue(error.isError() && error.content().xml().contains(text), error::toString);
+        int entries = cluster.log().size();
+        alice.send(JOIN);
+        awaitAvailable(bridge, Map.of(alice.jid, "in the call"));
+        assertEquals(entries, cluster.log().size());
+        reconnect(cluster.node(1));
+        assertEquals(Set.of(alice.jid), available(bridge).keySet());
+        loseNode(0);
+        awaitAvailable(bridge, Map.of());
     }
 }

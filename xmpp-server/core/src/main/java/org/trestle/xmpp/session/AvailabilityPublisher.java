@@ -8,12 +8,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.RequestCost;
-import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.protocol.stanza.StanzaErrorException;
 
 /**
  * Keeps a session's attributes in the directory equal to its state; see {@link SessionAvailabilityCodec}. Confined to the
@@ -26,9 +24,8 @@ final class AvailabilityPublisher {
     private static final Duration REPAIR_INTERVAL = Duration.ofSeconds(10);
 
     // Every node holds the list of component addresses, within the quota for all sessions.
-    private static final int MAX_COMPONENT_BYTES = 8 << 10;
-    private static final int MAX_SERVICE_COMPONENT_BYTES = 15 << 10;
-    private static final int MAX_ANONYMOUS_COMPONENT_BYTES = 1 << 10;
+    private static final int MAX_COMPONENT_BYTES = 4096;
+    private static final int MAX_ANONYMOUS_COMPONENT_BYTES = 512;
 
     private final ClientSession session;
     private final Sessions sessions;
@@ -71,35 +68,26 @@ final class AvailabilityPublisher {
         return publish(unavailable);
     }
 
-    /**
-     * Lists a component address. Returns null if it is listed already.
-     *
-     * @throws StanzaErrorException if the list is full, or the session's principal has made too many requests
-     */
+    boolean lists(Jid address) {
+        return components.contains(address);
+    }
+
+    /** Lists a component address. Returns null if it is listed already, does not fit, or the sender has made too many requests. */
     @Nullable
-    CompletionStage<Void> addComponent(Jid address) throws StanzaErrorException {
+    CompletionStage<Void> addComponent(Jid address) {
         if (components.contains(address)) {
             return null;
         }
         List<Jid> more = Stream.concat(components.stream(), Stream.of(address)).toList();
-        int limit = switch (session.priority()) {
-            case RESERVED -> MAX_SERVICE_COMPONENT_BYTES;
-            case ACCOUNT -> MAX_COMPONENT_BYTES;
-            default -> MAX_ANONYMOUS_COMPONENT_BYTES;
-        };
-        if (SessionAvailabilityCodec.withComponents(SessionAvailabilityCodec.connected(), more).length > limit) {
-            throw refusal("this session has reached its limit of directed presence for components (" + limit
-                    + " bytes of addresses); leave one of them first");
-        }
-        if (!session.sessionContext().requestCosts().tryCharge(session.principal(), RequestCost.REPLICATED_WRITE)) {
-            throw refusal(RequestCostLimiter.REFUSAL);
+        int limit = session.priority() == Priority.ANONYMOUS ? MAX_ANONYMOUS_COMPONENT_BYTES : MAX_COMPONENT_BYTES;
+        if (SessionAvailabilityCodec.withComponents(SessionAvailabilityCodec.connected(), more).length > limit
+                || !session.sessionContext()
+                        .requestCosts()
+                        .tryCharge(session.principal(), RequestCost.REPLICATED_WRITE)) {
+            return null;
         }
         components = more;
         return commit(MAX_ATTEMPTS);
-    }
-
-    private static StanzaErrorException refusal(String text) {
-        return new StanzaErrorException(StanzaError.of(StanzaError.Condition.RESOURCE_CONSTRAINT, text));
     }
 
     /** Removes the matching component addresses. Returns null if there are none. */

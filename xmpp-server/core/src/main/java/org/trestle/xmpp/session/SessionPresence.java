@@ -19,7 +19,6 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
@@ -63,9 +62,6 @@ public final class SessionPresence {
     /** Whether the client has sent unavailable presence with content, such as a status text. */
     private boolean hasSentFarewell;
 
-    /** The error for the presence that has just been {@linkplain #prepare prepared}, if the directory cannot list its recipient. */
-    private @Nullable StanzaError refusal;
-
     private boolean hasWithdrawnSinceMove;
     private boolean carbons;
 
@@ -81,7 +77,6 @@ public final class SessionPresence {
      */
     @Nullable
     CompletionStage<?> prepare(Presence sent) {
-        refusal = null;
         Jid to = sent.to();
         if (sent.type() == Presence.Type.UNAVAILABLE) {
             return to == null
@@ -94,12 +89,12 @@ public final class SessionPresence {
                 || !session.sessionContext().broadcasts().isComponent(to)) {
             return null;
         }
-        try {
-            return published.addComponent(to);
-        } catch (StanzaErrorException refused) {
-            refusal = refused.error();
-            return null;
-        }
+        return published.addComponent(to);
+    }
+
+    /** Returns whether a component address has directed presence that the session's directory entry does not show. */
+    public boolean isUnlisted(Jid component) {
+        return directed.contains(component) && !published.lists(component);
     }
 
     /** Runs a task when the content of the client's unavailable presence has reached the other nodes, so that the session's end cannot overtake it. */
@@ -153,10 +148,6 @@ public final class SessionPresence {
             directed.remove(to);
             session.replicateState();
         } else if (!directed.contains(to)) {
-            if (refusal != null) {
-                bounce(sent, refusal);
-                return;
-            }
             if (directed.size() >= session.context().limits().maxDirected()
                     || directedBytes() + footprint(to) > MAX_DIRECTED_BYTES) {
                 bounce(

@@ -51,8 +51,8 @@ import org.trestle.xmpp.session.PresenceSender;
  * <p>Only presence that does not follow from a subscription between local accounts is recorded here; see
  * {@link Broadcasts}.
  *
- * <p>The {@link ComponentDepartureAnnouncer} derives which components have a session's presence, and {@link InterComponentPresence} knows which
- * have that of a component. The entries here cover the rest: late
+ * <p>The {@link ComponentDepartureAnnouncer} derives which components have a session's presence, and {@link UnlistedPresence} adds what
+ * the directory lacks. The entries here cover the rest: late
  * presence, and that from nodes of an earlier release. All nodes with a connection of the recipient have them.
  */
 public final class PresenceTracker implements ClusterSessionDirectory.Listener {
@@ -95,7 +95,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final BooleanSupplier serving;
     private final ResourceBudget budget;
     private final ComponentDepartureAnnouncer announcer;
-    private final InterComponentPresence betweenComponents;
+    private final UnlistedPresence unlisted;
     private final Predicate<Jid> isComponentAddress;
     private final Consumer<Envelope> router;
     private final PresenceRules subscriptions;
@@ -138,8 +138,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         this.meters = meters;
         this.budget = new ResourceBudget(
                 SessionBudgets.PRESENCE_TRACKING, dependencies.limits().memory().presence(), dependencies.registry());
-        this.betweenComponents = new InterComponentPresence(
-                dependencies.cluster(),
+        this.unlisted = new UnlistedPresence(
+                dependencies,
                 link,
                 new DeliveredPresenceIndex(dependencies.limits().maxTrackedPresences(), budget),
                 departures);
@@ -221,16 +221,24 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS, payerOf(presence, envelope));
     }
 
-    /** Returns false if a stanza for a component is another component's presence whose end could not be announced. */
+    /** Records a stanza for a component on its sender's event loop. Returns false if it is presence whose end could not be announced. */
     public boolean admitsForComponent(Envelope envelope) {
         Jid from = envelope.stanza().from();
-        return !(envelope.stanza() instanceof Presence presence
-                        && isAvailability(presence)
-                        && envelope.source() instanceof Endpoint
-                        && from != null
+        if (from == null || !(envelope.stanza() instanceof Presence presence && isAvailability(presence))) {
+            return true;
+        }
+        Jid to = envelope.recipient();
+        if (presence.type() == Presence.Type.UNAVAILABLE) {
+            return unlisted.onSent(from, to, false);
+        }
+        boolean isUnlisted = envelope.source() instanceof ClientSession session
+                ? (from.equals(session.address())
+                        && session.presenceState().isUnlisted(to)
+                        && exists(senderOf(from, envelope)))
+                : (envelope.source() instanceof Endpoint
                         && isComponentAddress(from)
-                        && !from.domain().equals(envelope.recipient().domain()))
-                || betweenComponents.onSent(from, envelope.recipient(), presence.type() == Presence.Type.AVAILABLE);
+                        && !from.domain().equals(to.domain()));
+        return !isUnlisted || unlisted.onSent(from, to, true);
     }
 
     private static boolean isAvailability(Presence presence) {
@@ -324,7 +332,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (ComponentDepartures.isDeparture(envelope)) {
             Jid departed = Objects.requireNonNull(presence.from());
             return isAvailableAgain(departed, watcher(endpoint, envelope.recipient()))
-                    || betweenComponents.contains(departed, envelope.recipient());
+                    || unlisted.contains(departed, envelope.recipient());
         }
         if (!(presence.from() instanceof FullJid from)
                 || senderOf(from, envelope).session().isEmpty()) {
@@ -441,7 +449,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         verify(unverified.values().stream().flatMap(Set::stream).toList());
         if (serving.getAsBoolean()) {
             announcer.tick();
-            betweenComponents.tick();
+            unlisted.tick();
             awaited.tick().stream()
                     .filter(domain -> !isConnectedOrLeased(domain))
                     .forEach(this::onComponentEnded);
@@ -504,8 +512,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public void seen(Frame.PresenceSeen seen) {
         DeliveredPresenceIndex.Watcher watcher =
                 new DeliveredPresenceIndex.Watcher(audience(seen.to().domain()), seen.to());
-        if (InterComponentPresence.handles(seen)) {
-            betweenComponents.apply(seen);
+        if (UnlistedPresence.handles(seen)) {
+            unlisted.apply(seen);
         } else if (!seen.available()) {
             ledger.remove(seen.from(), watcher);
         } else {
@@ -539,7 +547,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
 
     @Override
     public void nodeLost(NodeId node) {
-        betweenComponents.nodeLost(node);
+        unlisted.nodeLost(node);
     }
 
     @Override
@@ -554,6 +562,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             PresenceSenderIdentity sender = new PresenceSenderIdentity(from, binding.session());
             Set<Jid> untracked = announcer.recipientsOf(binding);
             untracked.addAll(departures.recipientsOf(sender));
+            untracked.addAll(unlisted.removeAllOf(from));
             untracked.removeIf(
                     to -> ledger.contains(sender, new DeliveredPresenceIndex.Watcher(audience(to.domain()), to)));
             untracked.forEach(to -> announcer.announce(sender, to, false));
@@ -621,10 +630,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     private void onComponentEnded(String domain) {
-        betweenComponents.removeAllOf(domain, (from, to) -> {
-            ledger.remove(
-                    new PresenceSenderIdentity(from.jid(), ""),
-                    new DeliveredPresenceIndex.Watcher(audience(to.domain()), to));
+        unlisted.removeAllOfComponent(domain, (from, to) -> {
+            ledger.remove(from, new DeliveredPresenceIndex.Watcher(audience(to.domain()), to));
             announcer.announce(from, to, false);
         });
         for (PresenceSenderIdentity from : new ArrayList<>(ledger.senders())) {
@@ -639,7 +646,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         for (DeliveredPresenceIndex.Watcher watcher : ledger.watchersOf(from)) {
             if (isComponent(watcher.audience())) {
                 ledger.remove(from, watcher);
-                betweenComponents.remove(from.jid(), watcher.to());
+                if (binding(from.jid()) == null) {
+                    unlisted.remove(from.jid(), watcher.to());
+                }
                 announcer.announce(from, watcher.to(), isLate);
                 if (isLate || hasPresenceOfSuccessor(from.jid(), watcher)) {
                     probeSuccessor(from.jid(), watcher.to());
