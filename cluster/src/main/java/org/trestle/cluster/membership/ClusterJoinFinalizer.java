@@ -14,6 +14,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.ReplicatedLogFactory;
@@ -107,6 +108,12 @@ final class ClusterJoinFinalizer {
     }
 
     private CompletionStage<Void> abandon(String reason, Consumer<String> progress) {
+        String addresses = " This node advertises " + host.cluster() + ", and the members "
+                + host.status().peers().stream()
+                        .filter(peer -> !peer.id().equals(host.self()))
+                        .map(ClusterStatus.Peer::cluster)
+                        .toList()
+                + ". If a node cannot be reached there, open that port, or set its trestle.node.address and restart it.";
         CompletionStage<Void> undone;
         try {
             undone = cancel(progress);
@@ -116,12 +123,13 @@ final class ClusterJoinFinalizer {
         return undone.handle((rollBack, failure) -> failure == null
                         ? MembershipStepRunner.<Void>refuse("joining failed: " + reason
                                 + ". The cluster has discarded this attempt, and this node runs stand-alone as before. "
-                                + "Print a new token and try again.")
+                                + "Print a new token and try again." + addresses)
                         : MembershipStepRunner.<Void>refuse("joining failed: " + reason
                                 + ", and no member confirmed that the attempt was discarded ("
                                 + FailureCauses.describe(failure)
                                 + "). This node refuses connections until it is a voter: run the same command again "
-                                + "once the members can be reached, or cancel the join with \"xmpp cluster remove\"."))
+                                + "once the members can be reached, or cancel the join with \"xmpp cluster remove\"."
+                                + addresses))
                 .thenCompose(stage -> stage);
     }
 

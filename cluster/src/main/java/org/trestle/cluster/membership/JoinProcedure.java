@@ -1,7 +1,10 @@
 package org.trestle.cluster.membership;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +18,7 @@ import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
@@ -52,6 +56,7 @@ final class JoinProcedure {
     private final NonMemberClient client;
     private final CrashPoint crashes;
     private final ClusterJoinFinalizer completion;
+    private final MembershipStatusQuery statusQuery;
     private final MembershipJournal journal;
     private final ClusterDataDirectorySwitcher directories;
 
@@ -78,6 +83,7 @@ final class JoinProcedure {
         this.client = client;
         this.completion = completion;
         this.crashes = crashes;
+        this.statusQuery = new MembershipStatusQuery(host, client);
         this.journal = new MembershipJournal(host.data());
         this.directories = new ClusterDataDirectorySwitcher(host.data());
     }
@@ -104,7 +110,7 @@ final class JoinProcedure {
         boolean same = unfinished != null && facts(arguments).equals(unfinished.facts());
         if (unfinished != null && unfinished.done().equals(SWAPPED)) {
             return same || arguments.leadsTo(unfinished.facts().get(CA_FINGERPRINT_KEY))
-                    ? completion.finish(progress)
+                    ? refreshAddresses(arguments).thenCompose(refreshed -> completion.finish(progress))
                     : MembershipStepRunner.refuse("this node is in the middle of joining another cluster, through "
                             + unfinished.facts().get(MEMBER)
                             + ". Finish that with its token, or cancel it with \"xmpp cluster remove\".");
@@ -165,6 +171,10 @@ final class JoinProcedure {
     }
 
     private boolean isMember(JoinArguments arguments) {
+        if (arguments.credential() instanceof JoinCredential.Shared
+                && host.status().awaitsCluster()) {
+            return false; // Machines that were made from one image have the same CA before they are a cluster.
+        }
         return arguments.leadsTo(host.caFingerprint())
                 || (arguments.credential().caFingerprint() == null && listed(arguments.member()));
     }
@@ -174,7 +184,8 @@ final class JoinProcedure {
         boolean own = isMember(arguments) || arguments.member().equals(host.cluster());
         if (own && status.peers().size() <= 1) {
             return "that address belongs to this node's own cluster. Run the command on the node that "
-                    + "is to join, with the address of this one.";
+                    + "is to join, with the address of this one. If both machines have this address, as behind a NAT, "
+                    + "set trestle.node.address on each to an address that the other can reach, and restart them.";
         }
         if (!own && status.clustered() && status.peers().size() > 1) {
             return "this node is a member of another cluster, with "
@@ -213,7 +224,9 @@ final class JoinProcedure {
         steps.then(
                 "join: hello",
                 "asking " + arguments.member() + " to be admitted",
-                () -> admitted(arguments).thenAcceptAsync(answer -> prepare(arguments, answer, entry), host.files()));
+                () -> admitted(arguments, directories.next)
+                        .thenCompose(answer -> requireReachable(arguments, answer))
+                        .thenAcceptAsync(answer -> prepare(arguments, answer, entry), host.files()));
         steps.then(
                 "join: stop",
                 arguments.expelled() ? "closing the log of the former cluster" : "stopping the stand-alone node",
@@ -264,8 +277,68 @@ final class JoinProcedure {
         });
     }
 
-    private CompletionStage<AdmissionProtocol.Response> admitted(JoinArguments arguments) throws IOException {
-        NodeIdentity identity = NodeIdentity.load(directories.next);
+    /**
+     * Fails if no member answers at the address that it advertises, while this node can still stay as it is. A join by
+     * trust bundle is not checked, because the members then accept no status query.
+     */
+    private CompletionStage<AdmissionProtocol.Response> requireReachable(
+            JoinArguments arguments, AdmissionProtocol.Response answer) {
+        List<NodeAddress> advertised =
+                answer.members().stream().map(AdmissionProtocol.Member::cluster).toList();
+        String ca = arguments.credential().caFingerprint();
+        if (ca == null || advertised.contains(arguments.member())) {
+            return CompletableFuture.completedFuture(answer);
+        }
+        CompletionStage<MembershipStatus> reached = MembershipStepRunner.refuse("no member is known");
+        for (NodeAddress address : advertised) {
+            reached = reached.exceptionallyCompose(failure -> statusQuery.query(address, ca));
+        }
+        return reached.thenApply(status -> answer)
+                .exceptionallyCompose(
+                        failure -> MembershipStepRunner.refuse(
+                                "the cluster answers at " + arguments.member()
+                                        + ", but not at the addresses that its members advertise, " + advertised
+                                        + ". Set trestle.node.address on each member to an address that this node can reach, restart it, and try again. This node is unchanged."));
+    }
+
+    /**
+     * Repeats the admission of a node that has not become a voter, so that both sides learn the addresses that an operator
+     * has corrected since. If that fails, as with an expired token, the join continues with the known addresses.
+     */
+    private CompletionStage<Void> refreshAddresses(JoinArguments arguments) {
+        String ca = arguments.credential().caFingerprint();
+        if (ca == null || host.status().role() != NodeRole.JOINING) {
+            return CompletableFuture.completedFuture(null);
+        }
+        List<AdmissionProtocol.Member> members = new ArrayList<>();
+        return new MembershipStepRunner(host.files(), crashes, arguments.progress())
+                .then(
+                        "join: status",
+                        "asking " + arguments.member() + " for the current addresses",
+                        () -> statusQuery
+                                .query(arguments.member(), ca)
+                                .thenCompose(status -> status.removed() == null
+                                        ? CompletableFuture.completedFuture(status)
+                                        : MembershipStepRunner.refuse("the cluster has removed this node")))
+                .then(
+                        "join: hello again",
+                        "",
+                        () -> admitted(arguments, directories.current)
+                                .thenAccept(answer -> members.addAll(answer.members())))
+                .then("join: close", "", host::stop)
+                .work("join: addresses", "", () -> MemberListFile.write(directories.current, members))
+                .end()
+                .exceptionally(failure -> {
+                    arguments
+                            .progress()
+                            .accept("continuing with the known addresses: " + FailureCauses.describe(failure));
+                    return null;
+                });
+    }
+
+    private CompletionStage<AdmissionProtocol.Response> admitted(JoinArguments arguments, Path identityDirectory)
+            throws IOException {
+        NodeIdentity identity = NodeIdentity.load(identityDirectory);
         AdmissionProtocol.Request request = new AdmissionProtocol.Request(
                 arguments.credential().invitation(),
                 identity.node(),

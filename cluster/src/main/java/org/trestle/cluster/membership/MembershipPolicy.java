@@ -30,7 +30,7 @@ public final class MembershipPolicy {
         if (holder != null && holder.up()) {
             return "the address " + address + " belongs to " + describe(holder) + ", which is up (last heard "
                     + age(holder.lastHeard())
-                    + " ago), so another node cannot join with it. Give this node its own address or, if "
+                    + " ago), so another node cannot join with it. Give this node its own address (trestle.node.address) or, if "
                     + "it replaces that node, stop that node first and try again.";
         }
         return null;

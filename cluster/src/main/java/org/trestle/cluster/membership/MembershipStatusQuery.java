@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.NodeAddress;
 
 /**
  * Queries this node's membership status. It connects as a non-member, because members reject requests from nodes that
@@ -28,19 +29,21 @@ public final class MembershipStatusQuery {
         } catch (IOException unreadable) {
             return CompletableFuture.failedFuture(unreadable);
         }
-        byte[] request = MembershipStatus.request(host.self());
         CompletionStage<@Nullable MembershipStatus> answer =
                 CompletableFuture.failedFuture(new IOException("no member to ask"));
         for (AdmissionProtocol.Member member : members) {
             if (!member.id().equals(host.self())) {
-                answer = answer.exceptionallyCompose(failure -> client.call(
-                                member.cluster(),
-                                host.caFingerprint(),
-                                MembershipRequestHandler.STATUS_QUERY,
-                                binding -> request)
-                        .thenApply(MembershipStatus::decode));
+                answer = answer.exceptionallyCompose(failure -> query(member.cluster(), host.caFingerprint())
+                        .<@Nullable MembershipStatus>thenApply(status -> status));
             }
         }
         return answer.exceptionally(nobody -> null);
+    }
+
+    /** Asks the node at this address, which must belong to the cluster with this CA. */
+    CompletionStage<MembershipStatus> query(NodeAddress member, String caFingerprint) {
+        byte[] request = MembershipStatus.request(host.self());
+        return client.call(member, caFingerprint, MembershipRequestHandler.STATUS_QUERY, binding -> request)
+                .thenApply(MembershipStatus::decode);
     }
 }

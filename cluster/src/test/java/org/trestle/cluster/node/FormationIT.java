@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.cluster.node.LoopbackCluster.await;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -169,6 +170,19 @@ final class FormationIT {
         assertFalse(three.isForming());
         awaitCluster(three);
         awaitCluster(one, two);
+    }
+
+    @Test
+    void machinesFromAnImageOfAStartedNodeFormOneCluster() throws Exception {
+        await(nodes.open(unconfigured(1)).close());
+        Path image = unconfigured(1).data();
+        try (Stream<Path> files = Files.walk(image)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, unconfigured(2).data().resolve(image.relativize(file)));
+                Files.copy(file, unconfigured(3).data().resolve(image.relativize(file)));
+            }
+        }
+        awaitCluster(start(1), start(2), start(3));
     }
 
     /** As under VirtualBox, every host would choose the same address for itself. */
