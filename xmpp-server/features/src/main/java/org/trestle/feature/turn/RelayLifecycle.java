@@ -92,6 +92,10 @@ final class RelayLifecycle {
         return relay;
     }
 
+    boolean awaitsCluster() {
+        return awaitsCluster;
+    }
+
     /** Returns why the last start failed, or null. */
     @Nullable
     String failure() {

@@ -24,6 +24,11 @@ public interface TurnAdminOperations {
     /** Returns whether the relay is enabled in the node's state or, if that is unset, in its configuration. */
     boolean enabled();
 
+    /** Returns whether the relay will start only when this node has joined its cluster. */
+    default boolean awaitsCluster() {
+        return false;
+    }
+
     /** Returns the settings that apply only to this node's relay. */
     LocalTurnSettings state();
 

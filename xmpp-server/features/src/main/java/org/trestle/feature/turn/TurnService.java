@@ -317,9 +317,14 @@ public final class TurnService implements TurnAdminOperations {
                 running == null ? null : relay.draining().deadline());
     }
 
-    /** Returns why the relay is not running although it is enabled, or null if it is running or disabled. */
+    /** Returns why the relay is not running although it is enabled, or null if it is running, disabled or waiting. */
     public @Nullable String startFailure() {
-        return relay.enabled() && relay.relay() == null ? statusMessage(null) : null;
+        return relay.enabled() && relay.relay() == null && !awaitsCluster() ? statusMessage(null) : null;
+    }
+
+    @Override
+    public boolean awaitsCluster() {
+        return relay.awaitsCluster();
     }
 
     private @Nullable RelayAddressPlan planOrNull() {
