@@ -23,8 +23,8 @@ sites: []
 # Whether a pod stays pending rather than run in a zone that already has more pods than another. A host without a zone then gets none.
 requireZoneSpread: false
 
-# The name of a Secret of type kubernetes.io/tls with the certificate that clients see. The pods also use it to authenticate each
-# other. If empty, the chart generates a self-signed certificate at installation.
+# The name of a Secret of type kubernetes.io/tls with the certificate that clients see. Its key is also the secret with which
+# pods join the cluster. If empty, the chart generates a self-signed certificate at installation.
 certificate: ""
 
 storage:

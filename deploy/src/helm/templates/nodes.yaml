@@ -1,6 +1,4 @@
-{{- if not (hasKey .Values "bridge") }}
-{{- fail "the values lack the defaults of this version of the chart; use --reset-then-reuse-values instead of --reuse-values" }}
-{{- end -}}
+{{- include "trestle.addDefaults" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

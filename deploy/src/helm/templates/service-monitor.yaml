@@ -1,3 +1,4 @@
+{{- include "trestle.addDefaults" . -}}
 {{- with .Values.serviceMonitor }}
 {{- if .enabled }}
 {{- if not (or .networks .basicAuthSecret) }}

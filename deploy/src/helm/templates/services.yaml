@@ -1,3 +1,4 @@
+{{- include "trestle.addDefaults" . -}}
 # Provides the DNS names of the pods, including pods that are not ready: they need the names to form the cluster.
 apiVersion: v1
 kind: Service
@@ -13,15 +14,20 @@ spec:
     - {name: cluster, port: 5290}
     - {name: https, port: 8443}
 ---
-# Only the name of this Service matters. A pod that is stopping looks it up to learn whether it must leave the cluster.
+# A pod that is stopping looks this Service up to learn whether it must leave the cluster. The name is constant, so that a tool
+# that does not prune leaves no outdated copy.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-size-{{ .Values.nodes }}
+  name: {{ .Release.Name }}-last
   labels: {{- include "trestle.labels" . | nindent 4 }}
 spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: {{ .Release.Name }}-{{ sub (int .Values.nodes) 1 }}
   ports:
-    - {name: unused, port: 9}
+    - {name: cluster, port: 5290}
 ---
 apiVersion: v1
 kind: Service

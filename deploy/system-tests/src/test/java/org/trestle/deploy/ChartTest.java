@@ -135,6 +135,28 @@ final class ChartTest {
         assertValid(Files.readString(Path.of("src/helm/examples/connector-sidecar.yaml")));
     }
 
+    /** With --reuse-values, Helm renders the new templates with the values.yaml of the installed chart. */
+    @Test
+    void theValuesOfEveryReleasedChartGiveTheSameObjects() throws Exception {
+        String[] plain = with("certificate=own", "storage.size=2Gi");
+        String[] changed = with(
+                "certificate=own",
+                "storage.size=2Gi",
+                "zones=false",
+                "bridge.enabled=true",
+                "securityContext.readOnlyRootFilesystem=false",
+                "serviceMonitor.enabled=true",
+                "serviceMonitor.basicAuthSecret=login");
+        String expectedPlain = render(plain);
+        String expectedChanged = render(changed);
+        for (String release : List.of("f69d8dc0", "69846306", "6b32529a", "a3c45704")) {
+            Path values = Path.of("system-tests/src/test/helm/released/values-" + release + ".yaml");
+            Files.writeString(folder.resolve("chart/values.yaml"), Files.readString(values));
+            assertEquals(expectedPlain, render(plain), release);
+            assertEquals(expectedChanged, render(changed), release);
+        }
+    }
+
     @Test
     void rejectsUnknownValues() {
         String refusal = assertThrows(IOException.class, () -> render(with("storage.klass=fast")))

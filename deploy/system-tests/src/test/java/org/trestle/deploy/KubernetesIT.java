@@ -128,6 +128,10 @@ final class KubernetesIT {
         kubernetes.await("exec calls-0 -- xmpp cluster status", count + " of " + count + " up");
     }
 
+    private String memberId(String pod) {
+        return kubernetes.kubectl("exec " + pod + " -- cat /var/lib/trestle/cluster/node.id");
+    }
+
     private String uid(String pod) {
         return kubernetes.kubectl("get pod " + pod + " -o jsonpath={.metadata.uid}");
     }
@@ -172,6 +176,15 @@ final class KubernetesIT {
     void scalingDownHandsOverTheFilesAndLeavesNoDeadMember() {
         helm("nodes=5");
         awaitMembers(5);
+        // A tool that does not prune leaves this Service of an earlier chart behind. A restarted pod must stay a
+        // member.
+        kubernetes.kubectl("create service clusterip calls-size-3 --tcp=9");
+        String member = memberId("calls-4");
+        kubernetes.kubectl("delete pod calls-4");
+        kubernetes.await("get pod calls-4 -o jsonpath={.status.containerStatuses[0].ready}", "^true$");
+        awaitMembers(5);
+        assertEquals(member, memberId("calls-4"));
+
         // A quarter of these files have both of their copies on the pods that are about to go.
         uploads.addAll(users("upload", kubernetes.kubectl("get pod calls-4 -o jsonpath={.status.podIP}"), "24")
                 .lines()

@@ -1,0 +1,19 @@
+domain: ""
+image: ""
+nodes: 3
+zones: true
+sites: []
+requireZoneSpread: false
+certificate: ""
+storage:
+  size: 2Gi
+  class: ""
+memory: 1Gi
+cpu: 500m
+hostNetwork: false
+service: ClusterIP
+publicName: ""
+serviceAnnotations: {}
+externalTrafficPolicy: Local
+proxyProtocol: []
+configuration: ""
