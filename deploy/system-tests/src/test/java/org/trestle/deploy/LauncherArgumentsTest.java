@@ -82,6 +82,9 @@ final class LauncherArgumentsTest {
 
         javaArguments("prepare");
         assertTrue(javaArguments("run").containsAll(List.of(cache, compactHeaders)));
+        assertTrue(
+                javaArguments("run").containsAll(List.of("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching")),
+                "cached machine code may not run on this processor");
 
         Files.writeString(lib.resolve("core.jar"), "changed");
         assertFalse(javaArguments("run").contains(cache));
