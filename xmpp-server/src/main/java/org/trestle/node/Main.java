@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.crypto.HostTrustStore;
 import org.trestle.net.ServerTls;
 import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
@@ -70,6 +71,7 @@ public final class Main {
             return SystemdNotifier.configurationExitCode();
         }
         Logs.set(config.node().log());
+        HostTrustStore.install();
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
             System.setProperty(
                     "io.netty.handler.ssl.noOpenSsl",

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.crypto.HostTrustStore;
 import org.trestle.feature.reachability.probe.OutsideProbeCommand;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -30,6 +31,7 @@ public final class ProbeMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Suppress log output, so that the output begins with the probe's result.
         }
+        HostTrustStore.install();
         System.exit(run(Programs.decodeArguments(args), Programs.utf8(FileDescriptor.out)));
     }
 

@@ -52,7 +52,9 @@ public final class ChainTrustManager extends X509ExtendedTrustManager {
     public static X509ExtendedTrustManager standard(@Nullable Collection<? extends Certificate> roots)
             throws GeneralSecurityException {
         KeyStore store = null;
-        if (roots != null) {
+        if (roots == null) {
+            HostTrustStore.install();
+        } else {
             store = KeyStore.getInstance("PKCS12");
             try {
                 store.load(null, null);
