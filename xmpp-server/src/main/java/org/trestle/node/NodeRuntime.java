@@ -83,7 +83,11 @@ final class NodeRuntime {
         DataDirectoryLock directory = DataDirectoryLock.acquire(config.data());
         started.add("data directory", directory);
         NativeLibraryDirectory.choose(config.data());
-        state = LocalNodeSettings.read(config.data());
+        LocalNodeSettings saved = LocalNodeSettings.read(config.data());
+        state = saved.withInterfaceNames(); // Earlier releases saved the letters.
+        if (!state.equals(saved)) {
+            state.write(config.data());
+        }
         files = PkiDirectory.in(config.data());
         files.keepOnly(state.folders());
         PortCheck.check(ports(config, state));

@@ -109,7 +109,8 @@ public final class XmppServerReconfigurer implements XmppAdminOperations {
     }
 
     @Override
-    public void change(LocalNodeSettings after) throws ConsoleException {
+    public void change(LocalNodeSettings wanted) throws ConsoleException {
+        LocalNodeSettings after = wanted.withInterfaceNames();
         dependencies.changes().runAndWait(() -> {
             LocalNodeSettings before = state();
             if (!after.equals(before)) {

@@ -17,6 +17,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.net.ServerTls;
 import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.network.HostNetworkReader;
+import org.trestle.runtime.network.InterfaceLetters;
 
 /**
  * The options that all parts of a node use: its data directory, its identity, its ports and its TLS settings.
@@ -113,7 +114,8 @@ public record NodeConfig(
      */
     public static NodeConfig read(Options options, @Nullable Path data) throws ConfigurationException {
         Listen listen = new Listen(
-                IdnConverter.host(options.text("trestle.listen.address")),
+                InterfaceLetters.resolve(List.of(IdnConverter.host(options.text("trestle.listen.address"))))
+                        .get(0),
                 options.port("trestle.listen.client"),
                 options.port("trestle.listen.component"),
                 options.port("trestle.listen.cluster"),

@@ -184,21 +184,23 @@ public record HostNetwork(List<HostAddress> addresses, List<DefaultRoute> routes
 
     /**
      * Resolves a letter to an interface name, for compatibility with old scripts: {@code a} is the first interface that
-     * runs and has an address, {@code b} the second, and loopback is the last. The name of an existing interface, and
-     * any word that is not such a letter, is returned unchanged.
+     * has an address, {@code b} the second, and loopback is the last. An interface keeps its letter without a carrier,
+     * except an idle network of containers. The name of an existing interface, and any word that is not such a letter, is
+     * returned unchanged.
      *
      * @throws IllegalArgumentException with a message for the operator if the host has too few interfaces
      */
     public String interfaceName(String word) {
         List<String> names = addresses.stream()
-                .filter(each -> each.link().running())
+                .filter(each -> each.link().running()
+                        || !GUEST_NETWORK.matcher(each.link().name()).matches())
                 .sorted(Comparator.comparing(
                                 (HostAddress each) -> each.address().isLoopbackAddress())
                         .thenComparingInt(each -> each.link().index()))
                 .map(each -> each.link().name())
                 .distinct()
                 .toList();
-        if (!word.matches("[A-Za-z]") || names.contains(word)) {
+        if (!InterfaceLetters.isLetter(word) || names.contains(word)) {
             return word;
         }
         int index = word.toLowerCase(Locale.ROOT).charAt(0) - 'a';

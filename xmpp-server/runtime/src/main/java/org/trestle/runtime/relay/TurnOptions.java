@@ -15,6 +15,7 @@ import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.Options;
+import org.trestle.runtime.network.InterfaceLetters;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
@@ -43,7 +44,8 @@ public final class TurnOptions {
         return new TurnConfig(
                 options.flag(TURN + "enabled"),
                 realm(options),
-                options.list(TURN + "listen", "a list of addresses or interfaces, such as [\"eth0\"]", word -> word),
+                InterfaceLetters.resolve(options.list(
+                        TURN + "listen", "a list of addresses or interfaces, such as [\"eth0\"]", word -> word)),
                 options.port(TURN + "port"),
                 options.portOr(TURN + "tls-port", 0),
                 options.flag(TURN + "dtls"),

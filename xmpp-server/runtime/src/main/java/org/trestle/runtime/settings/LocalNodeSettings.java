@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.runtime.network.InterfaceLetters;
 
 /**
  * The settings made with console commands that apply to this node only. They are stored in {@code node.state} in the
@@ -108,6 +109,11 @@ public record LocalNodeSettings(
 
     public LocalNodeSettings withListen(List<String> value) {
         return new LocalNodeSettings(enabled, value, certificate, turn, dns, domainFiles, syslog);
+    }
+
+    /** Returns these settings with the names of this host's interfaces in place of their letters. */
+    public LocalNodeSettings withInterfaceNames() {
+        return withListen(InterfaceLetters.resolve(listen)).withTurn(turn.withInterfaceNames());
     }
 
     public LocalNodeSettings withCertificate(@Nullable Certificate value) {

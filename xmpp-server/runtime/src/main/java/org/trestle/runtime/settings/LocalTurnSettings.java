@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.trestle.runtime.network.InterfaceLetters;
 
 /**
  * The TURN relay settings made on this node with console commands. Where a value is null, the configuration file
@@ -46,6 +47,11 @@ public record LocalTurnSettings(
 
     public LocalTurnSettings withListen(@Nullable List<String> value) {
         return new LocalTurnSettings(enabled, value, tlsPort, publicAddress, name, certificate);
+    }
+
+    /** Returns these settings with the names of this host's interfaces in place of their letters. */
+    public LocalTurnSettings withInterfaceNames() {
+        return listen == null ? this : withListen(InterfaceLetters.resolve(listen));
     }
 
     public LocalTurnSettings withTlsPort(@Nullable Integer value) {

@@ -76,7 +76,7 @@ final class HostNetworkTest {
 
     @Test
     void lettersSelectInterfacesByPosition() {
-        HostNetwork network = host("eth0 10.0.0.1/24; eth1 10.1.0.1/24 down; ens4 10.2.0.1/24");
+        HostNetwork network = host("eth0 10.0.0.1/24; docker0 10.1.0.1/24 down; ens4 10.2.0.1/24");
         assertEquals("eth0", network.interfaceName("a"));
         assertEquals("ens4", network.interfaceName("B"));
         assertEquals("10.0.0.1", network.interfaceName("10.0.0.1"));
@@ -85,5 +85,12 @@ final class HostNetworkTest {
         String refusal = assertThrows(IllegalArgumentException.class, () -> network.interfaceName("d"))
                 .getMessage();
         assertTrue(refusal.contains("number 4") && refusal.contains("has only 3: eth0, ens4, lo"), refusal);
+    }
+
+    @Test
+    void aLetterDoesNotMoveToAnotherInterface() throws Exception {
+        List<String> names = InterfaceLetters.resolve(
+                List.of("a", "127.0.0.1", "z"), host("inner 10.9.0.1/24 down; outer 203.0.113.1/24"));
+        assertEquals(List.of("inner", "127.0.0.1", "z"), names);
     }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.runtime.network.HostNetworkReader;
 
 final class LocalNodeSettingsTest {
     @TempDir
@@ -66,5 +67,16 @@ final class LocalNodeSettingsTest {
         Files.writeString(data.resolve("node.state"), "enabled = maybe");
         IOException damaged = assertThrows(IOException.class, () -> LocalNodeSettings.read(data));
         assertTrue(damaged.getMessage().startsWith(data.resolve("node.state") + " is corrupt"), damaged.getMessage());
+    }
+
+    @Test
+    void lettersBecomeTheNamesOfInterfaces() throws Exception {
+        List<String> first = List.of(HostNetworkReader.read().interfaceName("a"));
+        LocalNodeSettings named = LocalNodeSettings.NEW
+                .withListen(List.of("a"))
+                .withTurn(LocalTurnSettings.AS_CONFIGURED.withListen(List.of("a")))
+                .withInterfaceNames();
+        assertEquals(first, named.listen());
+        assertEquals(first, named.turn().listen());
     }
 }
