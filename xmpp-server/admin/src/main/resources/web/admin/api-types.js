@@ -43,17 +43,20 @@
  * @typedef {{callbridge: string, jid: string, nodes: string[]}} BridgeConnection
  * @typedef {{nodes: NodeLoad[], callbridges: BridgeConnection[], users: number}} Load `xmpp load`
  *
- * @typedef {{at: string, what: string, about: string, why?: string, from?: string, to?: string}} Event
+ * @typedef {{at: string, what: string, about: string, why?: string, from?: string, to?: string, awayMillis?: number}} Event
  *
- * @typedef {object} Term of `xmpp cluster journal`
- * @property {number} term
- * @property {string} leader
+ * @typedef {object} Incident of `xmpp cluster incidents`
  * @property {string} from
- * @property {string} [ended] why the term ended
- * @property {number} [leaderlessMillis] the time without a leader after the term
+ * @property {number} [durationMillis] absent if it ended with the removal of a node
+ * @property {boolean} ongoing
+ * @property {Event} cause
+ * @property {'no-quorum' | 'outage' | 'failover' | 'none'} effect
+ * @property {number} outageMillis
+ * @property {number} leaderlessMillis
+ * @property {string[]} nodes
  * @property {Event[]} events
  *
- * @typedef {{type: string, about: string, words: string, cure: string}} Alarm
+ * @typedef {{type: string, about: string, failureReason: string, words: string, cure: string}} Alarm
  * @typedef {{at: string, node: string, level: string, source: string, message: string}} LogLine
  * @typedef {{cause: string, node: string, username?: string, detail: string, count: number, last: string}} Refusal
  *
@@ -69,7 +72,7 @@
  * @property {Status} status
  * @property {Load | null} load
  * @property {{calls: number, participants: number}[]} hosts the connected call bridges that host spaces
- * @property {Term[]} terms newest first
+ * @property {Incident[]} incidents newest first
  * @property {Alarm[]} alarms
  * @property {Refusal[]} refusals
  * @property {LogLine[]} log

@@ -122,7 +122,7 @@ public final class Capabilities {
             subsystem(
                     ActivityCommands::definitions,
                     (node, core) -> new ActivityCommands(core.monitoring.watch, node.accounts())),
-            subsystem(JournalCommands::definitions, (node, core) -> new JournalCommands(core.monitoring.timeline)),
+            subsystem(JournalCommands::definitions, (node, core) -> core.journalCommands()),
             subsystem(DomainCommands::definitions, (node, core) -> core.domainCommands()),
             subsystem(
                     CallBridgeCommands::definitions,

@@ -35,6 +35,7 @@ import org.trestle.operations.cluster.ClusterSecretCheck;
 import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.diagnostics.doctor.HostResources;
+import org.trestle.operations.diagnostics.journal.JournalCommands;
 import org.trestle.operations.diagnostics.probe.ProbeCommands;
 import org.trestle.operations.diagnostics.support.KnownSecrets;
 import org.trestle.operations.diagnostics.support.NodeInfoCollector;
@@ -324,5 +325,9 @@ final class NodeCore {
                         access.callBridges,
                         services.queryExecutor,
                         timers::now));
+    }
+
+    JournalCommands journalCommands() {
+        return new JournalCommands(monitoring.timeline, options.cluster().lease());
     }
 }

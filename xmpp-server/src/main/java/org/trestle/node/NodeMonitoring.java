@@ -79,9 +79,15 @@ final class NodeMonitoring {
                 services.turn::plan,
                 services.turn::addressProblems,
                 services.service::addressProblems);
+        CallBridgeNodeLocator bridges = new CallBridgeNodeLocator(cluster, access.callBridges, settings);
+        timeline =
+                new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
         alarms = new AlarmTracker(
                 List.of(
-                        new ClusterAlarms(cluster, new MemberStartCommandCache(cluster, options.startCommand())),
+                        new ClusterAlarms(
+                                cluster,
+                                new MemberStartCommandCache(cluster, options.startCommand()),
+                                timeline::ending),
                         new CertificateAlarms(List.of(
                                 services.keys::problems,
                                 services.turn::certificateProblems,
@@ -114,10 +120,9 @@ final class NodeMonitoring {
                         new BackgroundTaskAlarms(config.node().name(), runtime.metrics)),
                 timers);
         allAlarms = new AlarmCollector(alarms, cluster);
-        CallBridgeNodeLocator bridges = new CallBridgeNodeLocator(cluster, access.callBridges, settings);
+
         watch = new ActivityMonitor(cluster, timers, new MeterReader(runtime.metrics), bridges, logBuffer);
-        timeline =
-                new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
+
         diagnosis = new NodeDiagnostics(
                 cluster,
                 settings,

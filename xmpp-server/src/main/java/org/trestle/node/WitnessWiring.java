@@ -117,7 +117,8 @@ final class WitnessWiring {
         NodeConfig config = options.node();
         return Doctor.ofWitness(List.of(
                 new WitnessChecks(List.of(
-                        new ClusterAlarms(cluster, new MemberStartCommandCache(cluster, options.startCommand())),
+                        new ClusterAlarms(
+                                cluster, new MemberStartCommandCache(cluster, options.startCommand()), member -> null),
                         new WitnessAlarms(cluster),
                         new ClockAlarms(cluster, cluster.time(), () -> null))),
                 new HostChecks(() -> HostResources.now(config.data()))));

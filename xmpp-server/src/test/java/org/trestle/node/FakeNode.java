@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -202,7 +203,10 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     final FakeSites sites = new FakeSites(this);
     final AlarmTracker alarms = new AlarmTracker(
             List.of(
-                    new ClusterAlarms(cluster(), new MemberStartCommandCache(cluster(), "systemctl start trestle")),
+                    new ClusterAlarms(
+                            cluster(),
+                            new MemberStartCommandCache(cluster(), "systemctl start trestle"),
+                            member -> null),
                     sites.alarms(cluster()),
                     () -> localAlarms),
             new FrozenTimers());
@@ -474,7 +478,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new NotificationCommands(FakeAlarmNotifier.of(cluster(), alarms, new FrozenTimers())));
         fakes.add(new SessionCommands(sessionQuery));
         fakes.add(new ActivityCommands(watch, accounts));
-        fakes.add(new JournalCommands(FakeJournal.of(data, cluster(), new FrozenTimers())));
+        fakes.add(new JournalCommands(FakeJournal.of(data, cluster(), new FrozenTimers()), Duration.ofSeconds(2)));
         fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
         fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this, null));
         fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));

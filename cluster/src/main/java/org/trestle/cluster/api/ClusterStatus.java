@@ -52,6 +52,7 @@ public record ClusterStatus(
      * @param diskStalled whether its disk makes no progress. If it has given up its clients for that reason, it is not up
      * @param placement its site, and whether it is a witness
      * @param roundTrip the shortest recent round-trip time from this node; null for this node and while it is unknown
+     * @param dialFailure why this node cannot connect to the member; null if it can, or if the cause is unknown
      */
     public record Peer(
             NodeId id,
@@ -63,7 +64,22 @@ public record ClusterStatus(
             @Nullable Duration lastHeard,
             boolean diskStalled,
             Placement placement,
-            @Nullable Duration roundTrip) {
+            @Nullable Duration roundTrip,
+            @Nullable DialFailure dialFailure) {
+        /** Creates a member to which no connection has failed. */
+        public Peer(
+                NodeId id,
+                String name,
+                NodeAddress cluster,
+                NodeAddress client,
+                boolean voting,
+                boolean up,
+                @Nullable Duration lastHeard,
+                boolean diskStalled,
+                Placement placement,
+                @Nullable Duration roundTrip) {
+            this(id, name, cluster, client, voting, up, lastHeard, diskStalled, placement, roundTrip, null);
+        }
 
         /** Creates a member that has no site label and is no witness. */
         public Peer(

@@ -172,7 +172,8 @@ final class ClusterStatusBuilder {
                 sinceContact,
                 stalled,
                 localMember.placementOf(id),
-                liveness.roundTrip(id));
+                liveness.roundTrip(id),
+                up ? null : localMember.dialFailure(id));
     }
 
     /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */

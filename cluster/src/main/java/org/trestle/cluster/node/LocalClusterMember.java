@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
@@ -450,6 +451,11 @@ final class LocalClusterMember {
 
     void keepSessionsAfterFencing(boolean keep) {
         announcer.keepSessions(keep);
+    }
+
+    @Nullable
+    DialFailure dialFailure(NodeId member) {
+        return link.transport().dialFailure(member);
     }
 
     LeaderTracker leaders() {

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Clone;
+import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 
@@ -308,5 +309,11 @@ public final class NettyTransport implements PeerTransport {
     public boolean hasExited(NodeId node) {
         Peer peer = context.peer(node);
         return peer != null && peer.connections().indicateProcessExit();
+    }
+
+    @Override
+    public @Nullable DialFailure dialFailure(NodeId node) {
+        Peer peer = context.peer(node);
+        return peer == null ? null : peer.connections().dialFailure();
     }
 }

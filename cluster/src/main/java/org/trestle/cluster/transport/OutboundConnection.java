@@ -13,11 +13,13 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerException.Kind;
 
@@ -40,6 +42,10 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     private @Nullable FrameWriter outbox;
     private final DisconnectCauseClassifier ending = new DisconnectCauseClassifier();
     private @Nullable String failureReason;
+
+    /** The diagnosis if the attempt ends now. */
+    private DialFailure diagnosis = DialFailure.UNREACHABLE;
+
     private long lastRead;
     private long greetingSent;
     private long instance = PeerInstances.UNKNOWN;
@@ -62,6 +68,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
                     if (failure == null) {
                         connect(address);
                     } else {
+                        diagnosis = DialFailure.UNRESOLVED;
                         end(Kind.UNREACHABLE, "cannot resolve this host name");
                     }
                 }));
@@ -101,6 +108,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
 
     private void connectFailed(Throwable cause) {
         if (ConnectionRefusalDetector.is(cause)) {
+            diagnosis = DialFailure.REFUSED;
             end(Kind.REFUSED, "connection refused");
         } else {
             end(Kind.UNREACHABLE, "cannot connect: " + cause.getMessage());
@@ -116,6 +124,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             if (handshake.isSuccess()) {
                 onHandshake(ctx);
             } else {
+                diagnosis = diagnoseHandshake(handshake.cause());
                 end(
                         Kind.UNREACHABLE,
                         "the TLS handshake with this cluster's certificates failed: "
@@ -124,20 +133,33 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         }
     }
 
+    private DialFailure diagnoseHandshake(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertificateException) {
+                return tls.clockProblem() == null ? DialFailure.UNTRUSTED : DialFailure.CERTIFICATE_DATES;
+            }
+        }
+        return failure instanceof SslHandshakeTimeoutException ? DialFailure.UNRESPONSIVE : DialFailure.UNREACHABLE;
+    }
+
     private void onHandshake(ChannelHandlerContext ctx) {
         NodeId expected = link.peer().node();
         try {
             NodeId found = context.authenticate(ctx.channel(), true);
             if (!found.equals(expected)) {
                 context.meters.rejected(TransportMeters.Reason.STRANGER);
+                diagnosis = DialFailure.OTHER_NODE;
                 end(Kind.UNREACHABLE, "another node answers there: " + found);
                 return;
             }
         } catch (CertificateException untrusted) {
             context.meters.rejected(TransportMeters.Reason.STRANGER);
+            diagnosis = diagnoseHandshake(untrusted);
             end(Kind.UNREACHABLE, ErrorMessageFormatter.root(untrusted));
             return;
         }
+        // In TLS 1.3, the client's handshake completes before the server has checked the client's certificate.
+        diagnosis = DialFailure.REJECTED;
         FrameWriter out = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
         outbox = out;
         ByteBuf greeting = Unpooled.buffer();
@@ -186,6 +208,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     private void greeted(ByteBuf answer, FrameWriter out) {
         int version = answer.readUnsignedByte();
         if (FrameWireFormat.common(version, version) == 0) {
+            diagnosis = DialFailure.INCOMPATIBLE;
             context.incompatible(link.peer(), version);
             malformed(FrameWireFormat.incompatibleMessage(version));
             return;
@@ -203,6 +226,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             DisconnectCauseClassifier.watch(open);
         }
         link.peer().connections().opened();
+        link.peer().connections().dialed(null);
         greeted = true;
         cancelDeadline();
         decoder.limit(context.limits.frameBytes());
@@ -255,6 +279,9 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
 
     private void onHandshakeTimeout() {
         if (!greeted) {
+            if (channel != null && channel.isActive()) {
+                diagnosis = DialFailure.UNRESPONSIVE;
+            }
             end(
                     Kind.UNREACHABLE,
                     "no answer within " + context.limits.handshakeTime().toMillis() + " ms");
@@ -277,6 +304,9 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             return;
         }
         over = true;
+        if (!greeted) {
+            link.peer().connections().dialed(diagnosis);
+        }
         cancelDeadline();
         Channel open = channel;
         if (open != null) {

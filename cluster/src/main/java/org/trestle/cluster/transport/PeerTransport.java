@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Clone;
+import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 
@@ -95,6 +96,11 @@ public interface PeerTransport {
      * not.
      */
     default @Nullable String trustProblem() {
+        return null;
+    }
+
+    /** Returns why the latest attempt to connect to the node failed, or null if it succeeded or none has ended. */
+    default @Nullable DialFailure dialFailure(NodeId node) {
         return null;
     }
 

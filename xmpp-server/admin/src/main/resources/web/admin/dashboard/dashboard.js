@@ -8,7 +8,7 @@ import {t} from '../../shared/i18n.js';
 import {query, ApiError} from '../api.js';
 import {renderSteps, setupSteps} from './setup-steps.js';
 import {sitesCard} from './sites.js';
-import {timeline} from './timeline.js';
+import {electionTimes, timeline} from './timeline.js';
 import {drawCluster} from './cluster-diagram.js';
 import {facts, computeVerdict, ownName, isServing} from './verdict.js';
 
@@ -37,7 +37,7 @@ export async function showDashboard(page, signal, showLocation) {
   const sites = sitesCard();
   let edgeAllocations = 0;
   const edges = edgesCard(signal, (count) => { edgeAllocations = count; });
-  const elements = build(page, activityCharts(signal, () => data?.terms.map((term) => term.from) ?? []), [sites.element, edges]);
+  const elements = build(page, activityCharts(signal, () => electionTimes(data?.incidents ?? [])), [sites.element, edges]);
   /** @type {DashboardData['doctor']} */
   let doctor;
   const draw = () => {
@@ -113,7 +113,7 @@ const pause = (millis, signal) => new Promise((resolve) => {
 /** @typedef {Omit<DashboardData, 'status'>} Details */
 
 /** @type {Details} */
-const NO_DETAILS = {load: null, hosts: [], terms: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
+const NO_DETAILS = {load: null, hosts: [], incidents: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
 
 /**
  * Fetches everything except the status. A failed query keeps its previous value.
@@ -129,12 +129,12 @@ async function fetchDetails(previous) {
    * @returns {Promise<T>}
    */
   const queryOr = (words, part, fallback) => query(words).then((values) => (part ? values[part] ?? fallback : values), () => fallback);
-  const [load, hosts, terms, alarms, refusals, log, domain] = await Promise.all([
+  const [load, hosts, incidents, alarms, refusals, log, domain] = await Promise.all([
     queryOr('xmpp load', '', previous.load), queryOr('bridge status', 'bridges', previous.hosts),
-    queryOr('xmpp cluster journal', 'terms', previous.terms), queryOr('xmpp alarms', 'alarms', previous.alarms),
+    queryOr('xmpp cluster incidents', 'incidents', previous.incidents), queryOr('xmpp alarms', 'alarms', previous.alarms),
     queryOr('xmpp refusals', 'refusals', previous.refusals), queryOr('xmpp log', 'lines', previous.log),
     previous.domain || queryOr('xmpp', 'domain', '')]);
-  return {load, hosts, terms, alarms, refusals, log, domain, silentSince: previous.silentSince};
+  return {load, hosts, incidents, alarms, refusals, log, domain, silentSince: previous.silentSince};
 }
 
 /**
@@ -153,14 +153,14 @@ function build(page, charts, optionalCards) {
     el('header', {}, el('h2', {}, t(title)), more && el('a', {class: 'small', href: `#/${more}`}, t('all'))), body);
   const elements = {
     headline: el('div', {role: 'status'}), verdict: el('div', {class: 'verdict'}), steps: el('div'), busy: el('dl', {class: 'busy'}), drawing: el('div'), caption: el('figcaption'),
-    facts: el('dl', {class: 'facts'}), bridges: el('div'), terms: el('div'), sessions: el('div'), relays: el('div'),
+    facts: el('dl', {class: 'facts'}), bridges: el('div'), incidents: el('div'), sessions: el('div'), relays: el('div'),
     log: el('ol', {class: 'log', tabindex: '0', dir: 'ltr', 'aria-label': t('log')})};
   fill(page,
     el('div', {class: 'board wide'},
       el('section', {class: 'five first'}, elements.headline, elements.verdict, elements.busy, elements.steps),
       el('figure', {class: 'drawing seven'}, elements.drawing, elements.caption, elements.facts),
       ...optionalCards,
-      card('bridges', 'seven', elements.bridges, 'bridges'), card('elections', 'five', elements.terms, 'do/xmpp/cluster/journal'),
+      card('bridges', 'seven', elements.bridges, 'bridges'), card('incidents', 'five', elements.incidents, 'do/xmpp/cluster/incidents'),
       card('sessions', 'five', elements.sessions, 'sessions'), card('relays', 'seven', elements.relays, 'relays'),
       el('section', {class: 'card'}, el('header', {}, el('h2', {}, t('rates')), charts.selector), charts.element),
       card('log', '', elements.log, 'log')));
@@ -192,7 +192,7 @@ function show(elements, data, edgeAllocations) {
   fillIfChanged(elements.caption, verdict.caption, () => [verdict.caption]);
   fillIfChanged(elements.facts, values, () => values.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
   fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, isServing(data)], () => bridges(data));
-  fillIfChanged(elements.terms, [data.terms, data.status.leader], () => timeline(data));
+  fillIfChanged(elements.incidents, data.incidents, () => timeline(data.incidents));
   // Do not redraw the card while the user is typing in it.
   if (!elements.sessions.contains(document.activeElement)) {
     fillIfChanged(elements.sessions, load?.nodes.map(({node, answers, people, guests}) => [node, answers, people, guests]), () => sessions(data));

@@ -1,53 +1,62 @@
-// The cluster's history: each leader, why the previous term ended, and which call bridges moved.
+// The cluster's incidents, each with its cause, its duration, its effect on users and its further events.
 import {el} from '../../shared/dom.js';
 import {emptyState} from '../../shared/components.js';
 import {hasText, formatMillis, formatList, formatTime, t} from '../../shared/i18n.js';
-import {leader} from './verdict.js';
 
 /**
- * @typedef {import('../api-types.js').DashboardData} DashboardData
- * @typedef {import('../api-types.js').Term} Term
+ * @typedef {import('../api-types.js').Event} Event
+ * @typedef {import('../api-types.js').Incident} Incident
  */
 
-const MAX_TERMS = 5;
+const MAX_INCIDENTS = 4;
+const MAX_EVENTS = 8;
+/** Call bridges that make the same move within this time share a line. */
+const SAME_MOVE_MILLIS = 5000;
 
-/** @param {DashboardData} data */
-export function timeline(data) {
-  if (!data.terms.length) return [emptyState(t('elections.none'), t('elections.none.why'))];
-  return [el('ol', {class: 'rail'}, ...data.terms.slice(0, MAX_TERMS).map((term, i) =>
-    el('li', {class: i || !leader(data) ? null : 'now'},
-      el('time', {datetime: term.from}, formatTime(term.from)),
-      el('div', {}, t('election', {node: term.leader, term: term.term}),
-        ...[describeEnd(data.terms[i + 1]), ...events(term)].filter(Boolean).map((text) => el('p', {class: 'soft'}, text))))))];
+/** @param {Incident[]} incidents */
+export const electionTimes = (incidents) => incidents.flatMap(({events}) => events).filter(({what}) => what === 'leader-elected').map(({at}) => at);
+
+/** @param {string} at */
+const time = (at) => el('time', {datetime: at}, formatTime(at));
+
+/** @param {Incident[]} incidents */
+export function timeline(incidents) {
+  if (!incidents.length) return [emptyState(t('incidents.none'), t('incidents.none.why'))];
+  return [el('ol', {class: 'rail'}, ...incidents.slice(0, MAX_INCIDENTS).map((incident) => {
+    const lines = groupBridges(incident.events);
+    return el('li', {class: incident.ongoing ? 'now' : null}, time(incident.from), el('div', {},
+      el('strong', {}, describe([incident.cause])),
+      el('p', {}, summary(incident)),
+      ...(lines.length > MAX_EVENTS ? [el('p', {class: 'soft'}, t('incident.more', {count: lines.length - MAX_EVENTS}))] : []),
+      ...lines.slice(-MAX_EVENTS).map((line) => el('p', {class: 'soft event'}, time(line[0].at), el('span', {}, describe(line))))));
+  }))];
 }
 
-/**
- * Describes why the previous term ended and how long there was no leader.
- * @param {Term | undefined} previous
- */
-function describeEnd(previous) {
-  if (!previous) return '';
-  const reason = previous.ended && hasText(`ended.${previous.ended}`) ? t(`ended.${previous.ended}`, {node: previous.leader}) : '';
-  const gap = previous.leaderlessMillis === undefined ? '' : t('ended.gap', {time: formatMillis(previous.leaderlessMillis)});
-  return `${reason} ${gap}`.trim();
+/** @param {Incident} incident */
+function summary({durationMillis, ongoing, effect, outageMillis, nodes}) {
+  const duration = durationMillis === undefined ? t('incident.removed') : t(ongoing ? 'incident.ongoing' : 'incident.lasted', {time: formatMillis(durationMillis)});
+  return `${duration} ${t(`effect.${effect}`, {time: formatMillis(outageMillis), nodes: formatList(nodes)})}`;
 }
 
-/**
- * Describes the events of a term. Call bridges that made the same move are grouped.
- * @param {Term} term
- */
-function events({events: all}) {
-  /** @type {Map<string, {describe: (bridges: string) => string, names: string[]}>} */
-  const groups = new Map();
-  for (const {at, what, about, why, from = '', to = ''} of all) {
-    const bridge = what.startsWith('bridge-');
-    if (what === 'node-new') continue;
-    const key = what === 'bridge-moved' && from === to ? 'event.bridge-back' : what === 'node-lost' ? `ended.${why}` : `event.${what}`;
-    if (!hasText(key)) continue;
-    const groupKey = bridge ? `${key} ${from} ${to}` : `${key} ${about} ${at}`;
-    const group = groups.get(groupKey) ?? {describe: (/** @type {string} */ bridges) => t(key, {node: about, from, to, bridges}), names: []};
-    group.names.push(about.split('.')[0]);
-    groups.set(groupKey, group);
+/** @param {Event[]} events */
+function groupBridges(events) {
+  /** @type {Event[][]} */
+  const lines = [];
+  for (const event of events) {
+    const same = event.what.startsWith('bridge-') && lines.find(([{what, from, to, at}]) =>
+      what === event.what && from === event.from && to === event.to && Date.parse(event.at) - Date.parse(at) < SAME_MOVE_MILLIS);
+    if (same) same.push(event);
+    else lines.push([event]);
   }
-  return [...groups.values()].map((each) => each.describe(formatList([...new Set(each.names)])));
+  return lines;
+}
+
+/** @param {Event[]} line one event, or the same move of several call bridges */
+export function describe(line) {
+  const [{what, about, why, from = '', to = ''}] = line;
+  if (what === 'node-lost' || what === 'leader-lost') return t(hasText(`ended.${why}`) ? `ended.${why}` : 'ended.silent', {node: about});
+  const bridges = formatList([...new Set(line.map((event) => event.about.split('.')[0]))]);
+  const text = t(what === 'bridge-moved' && from === to ? 'event.bridge-back' : `event.${what}`, {node: about, from, to, bridges});
+  const away = what === 'bridge-moved' ? Math.max(...line.map((event) => event.awayMillis ?? 0)) : 0;
+  return away ? `${text} ${t('event.away', {time: formatMillis(away)})}` : text;
 }

@@ -2,6 +2,7 @@
 // DNS or firewalls, so the cluster is called healthy only after the doctor has found no outage.
 import {qualifyCommands} from '../../shared/components.js';
 import {hasText, formatMillis, formatList, formatTime, formatNumber, t, formatSeconds} from '../../shared/i18n.js';
+import {describe, electionTimes} from './timeline.js';
 
 /**
  * @typedef {import('../api-types.js').DashboardData} DashboardData
@@ -74,25 +75,40 @@ export const leaderSince = ({status}) =>
 
 /**
  * @param {Peer} peer
- * @param {import('../api-types.js').Alarm[]} alarms
+ * @param {DashboardData} seen
  * @returns {Problem}
  */
-function missingPeer(peer, alarms) {
-  // The command depends on how that node is installed. The alarm's remedy has it in double quotes.
-  const remedy = alarms.find((each) => each.type === 'xmppClusterPeerMissing' && each.about === peer.name)?.cure;
+function missingPeer(peer, {alarms, incidents}) {
+  const raised = alarms.find((each) => each.type === 'xmppClusterPeerMissing' && each.about === peer.name);
+  const latest = incidents.filter(({ongoing}) => ongoing).flatMap(({cause, events}) => [cause, ...events])
+    .filter(({what, about}) => what.startsWith('node-') && about === peer.name).pop();
+  const exit = latest?.why === 'killed' || latest?.why === 'stopped' ? describe([latest]) : '';
   const mayBeLost = peer.lastHeardMillis === null || peer.lastHeardMillis > OFFER_REMOVAL_AFTER_MILLIS;
   const names = {node: peer.name, host: host(peer.cluster), port: port(peer.cluster)};
+  const title = peer.lastHeardMillis === null
+    ? t('peer.never', names)
+    : t('peer.lost', {...names, time: formatTime(since(peer.id, peer.lastHeardMillis))});
+  if (raised && raised.failureReason !== 'connectFailure') {
+    return {sign: 'care', title, cause: raised.words, remedy: qualifyCommands(raised.cure), english: true};
+  }
   return {
     sign: 'care',
-    title: peer.lastHeardMillis === null
-      ? t('peer.never', names)
-      : t('peer.lost', {...names, time: formatTime(since(peer.id, peer.lastHeardMillis))}),
-    cause: t('peer.why', names),
+    title,
+    cause: exit || t('peer.why', names),
     remedy: t('peer.todo', names),
-    command: remedy?.match(/"([^"]+)"/)?.[1],
-    hint: t('peer.port', names),
+    // The command depends on how that node is installed. The alarm's remedy has it in double quotes.
+    command: raised?.cure.match(/"([^"]+)"/)?.[1],
+    hint: exit ? undefined : t('peer.port', names),
     link: mayBeLost ? {href: `#/do/xmpp/cluster/remove?node=${encodeURIComponent(peer.name)}`, label: t('peer.remove', names)} : undefined};
 }
+
+/**
+ * Returns whether an alarm explains why a node that runs does not count as up.
+ * @param {Peer} peer
+ * @param {DashboardData} seen
+ */
+const hasOtherAlarm = ({name}, {alarms}) => !alarms.some(({type, about}) => type === 'xmppClusterPeerMissing' && about === name)
+  && alarms.some(({type, about}) => (type === 'diskStalled' && about === name) || ['xmppClusterHistoryForked', 'xmppClusterPeerCloned'].includes(type));
 
 /**
  * @param {import('../api-types.js').Alarm} alarm
@@ -132,7 +148,8 @@ export function computeVerdict(data) {
     return {sign: 'stop', title: t('unresponsive', {node: ownName(data)}), lead: t('unresponsive.lead', {time: formatTime(data.silentSince)}),
       problems: [], caption: t('unresponsive.caption', {time: formatTime(data.silentSince)})};
   }
-  const problems = [...lost.map((peer) => missingPeer(peer, data.alarms)), ...data.alarms.filter((each) => !DERIVED_ALARMS.includes(each.type)).map(alarm),
+  const problems = [...lost.filter((peer) => !hasOtherAlarm(peer, data)).map((peer) => missingPeer(peer, data)),
+    ...data.alarms.filter((each) => !DERIVED_ALARMS.includes(each.type)).map(alarm),
     ...(isServing(data) ? absentBridges(data) : [])];
   if (!isServing(data)) {
     return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(data), nodes: names}),
@@ -194,16 +211,15 @@ export function facts(data) {
   const {quorum} = data.status;
   const electedAt = leaderSince(data);
   const first = leader(data);
-  const [latest, before] = data.terms;
-  const gap = before?.leaderlessMillis;
+  // A quick election must not hide the outage before it, so this is the longest time among the incidents of the last hour.
+  const gap = Math.max(0, ...data.incidents.filter((incident) => electionTimes([incident]).some((at) => Date.now() - Date.parse(at) < 3_600_000))
+    .map((incident) => incident.leaderlessMillis));
   /** @type {[string, string][]} */
   const entries = [
     [t('fact.quorum'), t('fact.quorum.value', {up: quorum.up, voters: quorum.voters, needed: quorumSize(data)})],
     [t('fact.leader'), !first ? t('fact.leader.none')
       : electedAt ? t('fact.leader.value', {node: first.name, time: formatSeconds((Date.now() - electedAt) / 1000)}) : first.name]];
-  if (first && latest && gap !== undefined && Date.now() - Date.parse(latest.from) < 3_600_000) {
-    entries.push([t('fact.gap'), formatMillis(gap)]);
-  }
+  if (first && gap) entries.push([t('fact.gap'), formatMillis(gap)]);
   const delays = (data.load?.nodes ?? []).flatMap(({node, answers, delayMicros}) =>
     (answers && delayMicros !== undefined ? [t('fact.delay.value', {node, count: formatNumber(delayMicros / 1000, {maximumSignificantDigits: 2})})] : []));
   if (delays.length) entries.push([t('fact.delay'), formatList(delays)]);

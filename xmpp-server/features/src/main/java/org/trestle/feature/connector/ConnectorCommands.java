@@ -55,8 +55,7 @@ public final class ConnectorCommands {
         ClusterWideSettingsStore settings = new ClusterWideSettingsStore(cluster.tables());
         String domain = settings.domain();
         if (domain == null) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "the server has no domain; set one with \"xmpp domain <domain>\" first");
+            throw ReadBarrier.missingDomain(cluster);
         }
         String output = request.option("--output");
         String site = site(request.option("--site"), output == null);

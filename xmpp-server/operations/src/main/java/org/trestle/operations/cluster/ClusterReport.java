@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -204,6 +206,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             }
         }
         advice(text);
+        connectionProblems().forEach(problem -> text.append(problem).append(".\n"));
         copies(text);
         if (status.notice() != null) {
             text.append("Notice: ").append(status.notice()).append('\n');
@@ -286,6 +289,14 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                 text.append('\n');
                 return;
             }
+            if (status.peers().stream()
+                            .filter(peer -> peer.dialFailure() == DialFailure.REJECTED)
+                            .count()
+                    > status.voters() / 2) {
+                // The majority may be running without this node, so the advice to recover would split the cluster.
+                text.append('\n');
+                return;
+            }
             text.append(" It recovers automatically ");
             if (status.failureTolerance() >= 0) {
                 text.append("as soon as a leader is elected.\n");
@@ -308,6 +319,17 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             text.append("This node is not in a cluster: \"xmpp cluster initialize\" creates one, ")
                     .append("\"xmpp cluster join\" joins an existing one.\n");
         }
+    }
+
+    private List<String> connectionProblems() {
+        if (status.isClone() || status.notice() != null) {
+            return List.of();
+        }
+        return status.peers().stream()
+                .filter(peer -> !status.hasDiverged(peer))
+                .flatMap(peer -> Stream.ofNullable(MissingMemberAdvice.ofConnection(status, peer))
+                        .map(advice -> advice.describe(peer)))
+                .toList();
     }
 
     private boolean hasHeardNobody() {

@@ -22,6 +22,8 @@ import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.operations.dns.ExpectedRecords.Node;
 import org.trestle.operations.dns.ExpectedRecords.Relay;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** Provides the current properties of the cluster that matter for DNS. */
 public final class ClusterDnsTopologyProvider {
@@ -120,5 +122,10 @@ public final class ClusterDnsTopologyProvider {
         } catch (UnknownHostException failure) {
             return List.of();
         }
+    }
+
+    /** Returns the error that explains why there is no topology. */
+    ConsoleException missingDomain() {
+        return ReadBarrier.missingDomain(cluster);
     }
 }

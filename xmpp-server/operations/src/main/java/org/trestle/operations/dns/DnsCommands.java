@@ -239,8 +239,7 @@ public final class DnsCommands implements Subsystem {
     private ClusterTopology topology(String site) throws ConsoleException {
         ClusterTopology topology = dependencies.topologySource().seenFrom(site);
         if (topology == null) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "there is no domain yet; type \"xmpp domain <domain-name>\"");
+            throw dependencies.topologySource().missingDomain();
         }
         return topology;
     }

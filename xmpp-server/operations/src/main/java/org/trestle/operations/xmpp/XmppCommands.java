@@ -229,10 +229,13 @@ public final class XmppCommands {
         if (!callBridges.list().isEmpty()) {
             checks.add(new CheckResult(true, "Callbridge activated"));
         }
-        checks.add(
-                settings.domain() != null
-                        ? new CheckResult(true, "Domain configured")
-                        : new CheckResult(false, "Domain not configured: run \"xmpp domain <domain-name>\""));
+        if (settings.domain() != null) {
+            checks.add(new CheckResult(true, "Domain configured"));
+        } else if (cluster.serving()) {
+            checks.add(new CheckResult(false, "Domain not configured: run \"xmpp domain <domain-name>\""));
+        } else {
+            checks.add(new CheckResult(false, "Domain unknown without a quorum: run \"xmpp cluster status\""));
+        }
         checks.add(new CheckResult(true, "Key and certificate pair match"));
         XmppAdminOperations.ServiceStatus serving = xmpp.status();
         checks.add(

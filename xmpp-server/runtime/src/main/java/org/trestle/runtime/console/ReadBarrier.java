@@ -3,6 +3,7 @@ package org.trestle.runtime.console;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.runtime.shell.ConsoleException;
@@ -56,5 +57,18 @@ public final class ReadBarrier {
     /** Waits until this node has applied all committed changes, and fails if it cannot. For commands that change what they read. */
     public static void require(Cluster cluster) throws ConsoleException {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+    }
+
+    /**
+     * Returns the error for a command that needs a domain and finds none. A node that has started without a quorum may not
+     * have loaded the domain yet, so it must not advise setting one.
+     */
+    public static ConsoleException missingDomain(Cluster cluster) {
+        return cluster.serving()
+                ? new ConsoleException(
+                        ErrorCategory.CONFLICT, "the server has no domain; set one with \"xmpp domain <domain>\" first")
+                : new ConsoleException(
+                        ErrorCategory.BUSY,
+                        "this node does not know the domain, because it has no quorum; run \"xmpp cluster status\"");
     }
 }

@@ -7,6 +7,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -51,10 +52,24 @@ public final class DataDirectoryLock implements AutoCloseable {
                     denied);
         } catch (IOException unusable) {
             throw new StartException(
-                    "the data directory " + path + " cannot be used: " + unusable.getMessage()
-                            + "; use another directory (--node DIR, or trestle.data)",
+                    "the data directory " + path + " cannot be used: " + unusable.getMessage() + "; "
+                            + remedy(path, unusable),
                     unusable);
         }
+    }
+
+    /** Never suggests another directory for a failing disk, because the node would start there without its data. */
+    static String remedy(Path path, IOException failure) {
+        // The JDK has no types for these errors. The launcher fixes the locale of their messages.
+        String message = String.valueOf(failure.getMessage());
+        if (message.contains("No space left") || message.contains("quota exceeded")) {
+            return "free some space on its disk, and start the node again; \"df -h " + path
+                    + "\" names the disk, and \"df -i\" shows whether it has run out of inodes";
+        }
+        if (!Files.isDirectory(path)) {
+            return "mount its disk, or use another directory (--node DIR, or trestle.data)";
+        }
+        return "check that its disk is mounted for writing, and look for errors in the kernel log";
     }
 
     private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {

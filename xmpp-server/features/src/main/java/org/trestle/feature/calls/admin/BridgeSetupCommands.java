@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
@@ -163,8 +162,7 @@ public final class BridgeSetupCommands implements Subsystem {
                 new ClusterWideSettingsStore(services.cluster().tables());
         String domain = settings.domain();
         if (domain == null) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "the server has no domain; set one with \"xmpp domain <domain>\" first");
+            throw ReadBarrier.missingDomain(services.cluster());
         }
         String given = request.argumentOrNull(0);
         String output = request.option("--output");

@@ -14,7 +14,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.calls.checks.ParticipantReportCheck;
 import org.trestle.feature.calls.quality.CallQualityLog;
@@ -40,6 +39,7 @@ import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
 import org.trestle.runtime.shell.ConsoleException;
@@ -190,8 +190,7 @@ public final class ReachabilityCommands implements Subsystem {
     private ProbeTargetsAndCredentials ticket() throws ConsoleException {
         List<String> domains = parts.domains().get();
         if (domains.isEmpty()) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "there is no domain yet; run \"xmpp domain <domain-name>\"");
+            throw ReadBarrier.missingDomain(parts.cluster());
         }
         byte[] secret = new byte[TOKEN_BYTES];
         dependencies.random().nextBytes(secret);

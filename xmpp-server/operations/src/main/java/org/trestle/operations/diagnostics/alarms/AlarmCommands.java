@@ -133,6 +133,7 @@ public final class AlarmCommands implements Subsystem {
                 new DiagnosticFinding(Layer.SERVICE, Set.of(), text, alarm.remedy());
             case Alarm.ADDRESS_UNUSABLE -> new DiagnosticFinding(Layer.ADDRESS, Set.of(), text, alarm.remedy());
             case Alarm.DISK_FULL,
+                    Alarm.DISK_STALLED,
                     Alarm.STORE_FAILED,
                     Alarm.STORE_INCOMPLETE,
                     Alarm.STORE_FULL,

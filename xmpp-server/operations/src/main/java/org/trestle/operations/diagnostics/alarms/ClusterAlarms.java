@@ -1,10 +1,11 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.address.NodeAddress;
@@ -12,22 +13,27 @@ import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.HistoryFork;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.operations.cluster.CloneNotices;
+import org.trestle.operations.cluster.MissingMemberAdvice;
 import org.trestle.operations.sites.Site;
 
 /** Raises alarms for unreachable members, stalled disks, duplicate members, clones, two histories and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
-    /**
-     * How long a member must be down before the remedy suggests removing it. A member that has been down for less time
-     * is probably restarting.
-     */
-    private static final Duration SUGGEST_REMOVAL_AFTER = Duration.ofMinutes(15);
 
     private final Cluster cluster;
     private final MemberStartCommandCache startCommands;
 
-    public ClusterAlarms(Cluster cluster, MemberStartCommandCache startCommands) {
+    private final Function<NodeId, @Nullable NodeDownReason> endings;
+
+    /** @param endings returns why a member's latest epoch ended, or null if that is unknown */
+    public ClusterAlarms(
+            Cluster cluster,
+            MemberStartCommandCache startCommands,
+            Function<NodeId, @Nullable NodeDownReason> endings) {
+        this.endings = endings;
         this.startCommands = startCommands;
         this.cluster = cluster;
     }
@@ -61,14 +67,15 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                                 + (peer.up() ? "" : ", so the node refuses connections"),
                         "check its storage and its kernel log; \"xmpp cluster status\" on that node names the directory,"
                                 + " and the node recovers by itself when the disk works again"));
-            } else if (!peer.up() && !peer.id().equals(status.self()) && !status.hasDiverged(peer)) {
+            } else if (isMissing(status, peer)) {
+                MissingMemberAdvice advice = advice(status, peer);
                 alarms.add(new Alarm(
                         Alarm.PEER_MISSING,
                         peer.name(),
-                        "connectFailure",
+                        advice.reason(),
                         (peer.placement().witness() ? "the witness " : "the node ") + peer.name() + " ("
-                                + peer.cluster() + ") is unreachable" + consequence(status, peer),
-                        remedy(peer)));
+                                + peer.cluster() + ") " + advice.cause() + consequence(status, peer),
+                        advice.remedy()));
             }
         }
         addDuplicateMembers(status, alarms);
@@ -99,10 +106,18 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         }
     }
 
-    private static String quorumRemedy(ClusterStatus status) {
+    private String quorumRemedy(ClusterStatus status) {
         String notice = status.notice();
         if (notice != null && (!Site.of(status).isEmpty() || status.failureTolerance() >= 0)) {
             return notice;
+        }
+        for (ClusterStatus.Peer peer : status.peers()) {
+            if (isMissing(status, peer)) {
+                MissingMemberAdvice advice = advice(status, peer);
+                if (!advice.isConnectFailure()) {
+                    return notice == null ? advice.describe(peer) : notice;
+                }
+            }
         }
         return "start the nodes that are down, and check that their cluster port is reachable; "
                 + "\"xmpp cluster status\" lists them and explains what to do if they are permanently lost";
@@ -117,15 +132,12 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                 : "";
     }
 
-    private String remedy(ClusterStatus.Peer peer) {
-        Duration down = peer.lastHeard();
-        boolean mayBeLost = down == null || down.compareTo(SUGGEST_REMOVAL_AFTER) > 0;
-        return "start it on " + peer.cluster().host() + ": \"" + startCommands.of(peer)
-                + "\"; if it is running, open TCP port "
-                + peer.cluster().port() + " between the nodes"
-                + (mayBeLost
-                        ? "; only if it is permanently lost, run \"xmpp cluster remove " + peer.name() + "\""
-                        : "");
+    private static boolean isMissing(ClusterStatus status, ClusterStatus.Peer peer) {
+        return !peer.up() && !peer.id().equals(status.self()) && !status.hasDiverged(peer);
+    }
+
+    private MissingMemberAdvice advice(ClusterStatus status, ClusterStatus.Peer peer) {
+        return MissingMemberAdvice.of(status, peer, endings.apply(peer.id()), startCommands.of(peer));
     }
 
     /** Detects a reinstalled node that joined with its old address while its former identity is still a member. */

@@ -5,12 +5,14 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BoundedExecutors;
@@ -19,6 +21,8 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -105,7 +109,27 @@ public final class Doctor implements Subsystem {
                 findings.add(incomplete(part, "this node is stopping"));
             }
         });
-        return new DoctorReport(findings, strict, servesClients);
+        return new DoctorReport(servesClients ? reliable(findings) : findings, strict, servesClients);
+    }
+
+    /**
+     * Omits the findings about the services if this node has no quorum. Its copy of the cluster's settings is then outdated,
+     * and after a restart it may be empty, so those checks would advise setting up what the cluster already has.
+     */
+    private static List<DiagnosticFinding> reliable(List<DiagnosticFinding> findings) {
+        if (findings.stream()
+                .noneMatch(
+                        each -> each.layer() == Layer.CLUSTER && each.stops().contains(HealthCheckCategory.LOGINS))) {
+            return findings;
+        }
+        return Stream.concat(
+                        findings.stream().filter(each -> each.layer().compareTo(Layer.CLUSTER) <= 0),
+                        Stream.of(DiagnosticFinding.notVerified(
+                                Layer.SERVICE,
+                                Set.of(HealthCheckCategory.MEDIA),
+                                "the services cannot be checked without the cluster's current settings",
+                                "run \"xmpp doctor\" again when this node has a quorum")))
+                .toList();
     }
 
     /**
@@ -114,10 +138,7 @@ public final class Doctor implements Subsystem {
      */
     private static DiagnosticFinding incomplete(Subsystem part, String reason) {
         return DiagnosticFinding.notVerified(
-                DiagnosticFinding.Layer.MACHINE,
-                part.diagnosedFunctions(),
-                part.name() + ": " + reason,
-                "run \"xmpp doctor\" again");
+                Layer.MACHINE, part.diagnosedFunctions(), part.name() + ": " + reason, "run \"xmpp doctor\" again");
     }
 
     @Override

@@ -13,6 +13,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BackgroundTaskHealth;
@@ -40,7 +42,7 @@ public final class Journal implements AutoCloseable {
      * How often the journal file's modification time is updated. After a power failure, that timestamp tells the node
      * when it went down, to within this interval.
      */
-    private static final Duration MARK_INTERVAL = Duration.ofSeconds(10);
+    static final Duration MARK_INTERVAL = Duration.ofSeconds(10);
 
     private final Path file;
     private final BackgroundTaskHealth writes;
@@ -174,6 +176,19 @@ public final class Journal implements AutoCloseable {
 
     Instant now() {
         return timers.now();
+    }
+
+    /** Returns why a member's latest epoch ended, or null if this node does not know. Does not block. */
+    public @Nullable NodeDownReason ending(NodeId member) {
+        return store.ending(member);
+    }
+
+    /** Returns the facts about the present that the entries lack. */
+    IncidentFinder.Present present() {
+        return new IncidentFinder.Present(
+                now(),
+                cluster.status().peers().stream().map(peer -> peer.id().value()).collect(Collectors.toSet()),
+                cluster.serving());
     }
 
     /** Returns whether this node knows of a leader. */

@@ -13,7 +13,7 @@ import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** The commands {@code xmpp cluster journal} and {@code xmpp cluster elections}. */
+/** The commands {@code xmpp cluster journal}, {@code xmpp cluster incidents} and {@code xmpp cluster elections}. */
 public final class JournalCommands implements Subsystem {
     /** The timeout of the commands, which is longer than the timeout for the response of a single node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -22,8 +22,11 @@ public final class JournalCommands implements Subsystem {
     private static final int MAX_ELECTIONS = 200;
 
     private final Journal journal;
+    private final Duration lease;
 
-    public JournalCommands(Journal journal) {
+    /** @param lease how long the nodes keep serving without a leader */
+    public JournalCommands(Journal journal, Duration lease) {
+        this.lease = lease;
         this.journal = journal;
     }
 
@@ -46,6 +49,12 @@ public final class JournalCommands implements Subsystem {
                         JournalReport.HISTORY,
                         JournalCommands::history),
                 CommandDefinition.readOnly(
+                        "xmpp cluster incidents",
+                        "[--since TIME] [--limit COUNT]",
+                        "shows each incident with its cause, duration and effect on users",
+                        JournalReport.INCIDENTS,
+                        JournalCommands::incidents),
+                CommandDefinition.readOnly(
                         "xmpp cluster elections",
                         "",
                         "shows the leader elections, the latest first",
@@ -54,13 +63,31 @@ public final class JournalCommands implements Subsystem {
     }
 
     private JournalReport.History history(ConsoleRequest request) throws ConsoleException {
-        String since = request.option("--since");
-        String limit = request.option("--limit");
-        Instant from = since == null ? Instant.MIN : TimeArgument.parseInstant(since, journal.now());
-        int max = limit != null ? number(limit) : since != null ? JournalStore.MAX_ENTRIES : DEFAULT_LIMIT;
+        Instant from = since(request);
+        int max = limit(request);
         Journal.Collected collected = Await.done(journal.collect(), TIMEOUT);
         return new JournalReport.History(
                 new Timeline(collected.entries()).summaries(from, max), journal.hasLeader(), collected.silent());
+    }
+
+    private JournalReport.Incidents incidents(ConsoleRequest request) throws ConsoleException {
+        Instant from = since(request);
+        int max = limit(request);
+        Journal.Collected collected = Await.done(journal.collect(), TIMEOUT);
+        IncidentFinder finder = new IncidentFinder(new Timeline(collected.entries()), journal.present(), lease);
+        return new JournalReport.Incidents(finder.incidents(from, max), collected.silent());
+    }
+
+    private Instant since(ConsoleRequest request) throws ConsoleException {
+        String since = request.option("--since");
+        return since == null ? Instant.MIN : TimeArgument.parseInstant(since, journal.now());
+    }
+
+    private static int limit(ConsoleRequest request) throws ConsoleException {
+        String limit = request.option("--limit");
+        return limit != null
+                ? number(limit)
+                : request.option("--since") != null ? JournalStore.MAX_ENTRIES : DEFAULT_LIMIT;
     }
 
     private static int number(String text) throws ConsoleException {

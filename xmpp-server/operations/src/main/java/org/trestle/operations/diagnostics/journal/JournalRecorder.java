@@ -101,7 +101,8 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
 
     @Override
     public void nodeDown(NodeId node, String name, long epoch, NodeDownReason reason, Duration ago) {
-        if (cluster.serving() || node.equals(cluster.self())) {
+        // A member reports its full disk directly, so that event is never a replayed one.
+        if (cluster.serving() || node.equals(cluster.self()) || (reason == NodeDownReason.DISK_FULL && epoch != 0)) {
             journal.accept(new NodeUptimeJournalEntry(
                     node.value(), name, epoch, null, timers.now().minus(ago), reason));
         }

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.journal.Timeline.Event;
@@ -64,7 +63,71 @@ final class JournalReport {
     static final OutputFields<List<LeaderElectionJournalEntry>> ELECTIONS =
             OutputFields.lines("elections", ELECTION, JournalReport::line, "no leader has been elected yet");
 
+    private static final OutputFields<Incident> INCIDENT = OutputFields.<Incident>of()
+            .with("from", OutputSchema.TEXT, Incident::from)
+            .optional("durationMillis", OutputSchema.NUMBER, incident -> millis(incident.duration()))
+            .with("ongoing", OutputSchema.FLAG, Incident::ongoing)
+            .with("cause", EVENT, Incident::cause)
+            .with("effect", OutputSchema.TEXT, incident -> incident.effect().id())
+            .with(
+                    "outageMillis",
+                    OutputSchema.NUMBER,
+                    incident -> incident.outage().toMillis())
+            .with(
+                    "leaderlessMillis",
+                    OutputSchema.NUMBER,
+                    incident -> incident.leaderless().toMillis())
+            .with("nodes", OutputSchema.list(OutputSchema.TEXT), Incident::nodes)
+            .with("events", OutputSchema.list(EVENT), Incident::events);
+
+    /** The incidents, the latest first, and the nodes that did not respond. */
+    record Incidents(List<Incident> incidents, List<String> silent) {}
+
+    static final OutputFields<Incidents> INCIDENTS = OutputFields.<Incidents>of()
+            .with("incidents", OutputSchema.list(INCIDENT), Incidents::incidents)
+            .with("silent", OutputSchema.list(OutputSchema.TEXT), Incidents::silent)
+            .withText(JournalReport::formatIncidents);
+
     private JournalReport() {}
+
+    private static String formatIncidents(Incidents report) {
+        StringBuilder text = new StringBuilder(report.incidents().isEmpty() ? "no incident is recorded\n" : "");
+        for (Incident incident : report.incidents()) {
+            Duration duration = incident.duration();
+            text.append(second(incident.from()) + "  " + TerminalEscaper.of(describe(incident.cause())))
+                    .append("\n  Duration: " + (duration == null ? "until a node was removed" : brief(duration)))
+                    .append(incident.ongoing() ? " so far" : "")
+                    .append(
+                            incident.leaderless().isZero()
+                                    ? ""
+                                    : ", with " + brief(incident.leaderless()) + " without a leader")
+                    .append("\n  Effect: " + TerminalEscaper.of(effect(incident)) + "\n");
+            appendEvents(text, incident.events());
+        }
+        return text + silentNodes(report.silent());
+    }
+
+    private static String effect(Incident incident) {
+        return switch (incident.effect()) {
+            case NO_QUORUM -> "this node refuses users and call bridges";
+            case OUTAGE -> "no node served users or call bridges for " + brief(incident.outage());
+            case FAILOVER ->
+                "the cluster kept serving; any clients of " + String.join(", ", incident.nodes()) + " had to reconnect";
+            case NONE -> "no client was disconnected";
+        };
+    }
+
+    private static void appendEvents(StringBuilder text, List<Event> events) {
+        events.forEach(
+                event -> text.append("  " + second(event.at()) + "  " + TerminalEscaper.of(describe(event)) + "\n"));
+    }
+
+    private static String silentNodes(List<String> names) {
+        return names.isEmpty()
+                ? ""
+                : "Events known only to these nodes are missing, because they did not respond: "
+                        + TerminalEscaper.of(String.join(", ", names)) + "\n";
+    }
 
     private static @Nullable Duration silence(LeaderElectionJournalEntry term) {
         return term.name().equals(term.before()) ? null : term.gap();
@@ -97,22 +160,12 @@ final class JournalReport {
         for (TermSummary summary : history.chapters()) {
             boolean leads = history.leads() && summary.equals(history.chapters().get(0)) && summary.to() == null;
             text.append(leads ? leads(summary) : formatPastTerm(summary)).append('\n');
-            summary.events()
-                    .forEach(event -> text.append("  ")
-                            .append(second(event.at()))
-                            .append("  ")
-                            .append(TerminalEscaper.of(describe(event)))
-                            .append('\n'));
+            appendEvents(text, summary.events());
         }
         if (history.chapters().isEmpty()) {
             text.append("no leader is recorded for that period\n");
         }
-        if (!history.silent().isEmpty()) {
-            text.append("Events known only to these nodes are missing, because they did not respond: ")
-                    .append(history.silent().stream().map(TerminalEscaper::of).collect(Collectors.joining(", ")))
-                    .append('\n');
-        }
-        return text.toString();
+        return text + silentNodes(history.silent());
     }
 
     private static String leads(TermSummary summary) {
@@ -137,7 +190,8 @@ final class JournalReport {
     private static String describe(Event event) {
         Duration away = event.outage();
         return switch (event.type()) {
-            case "node-lost" ->
+            case "leader-elected" -> event.about() + " became the leader";
+            case "node-lost", "leader-lost" ->
                 event.about() + " "
                         + (event.reason() == null ? "was lost" : event.reason().description());
             case "node-back" -> event.about() + " is back" + (away == null ? "" : " after " + brief(away));

@@ -5,6 +5,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 
 /**
@@ -60,6 +62,20 @@ final class JournalStore {
         return all().stream()
                 .anyMatch(entry -> entry instanceof NodeUptimeJournalEntry run
                         && run.node().equals(node.value()));
+    }
+
+    /** Returns why the node's latest epoch ended, or null if no end is recorded. */
+    @Nullable
+    NodeDownReason ending(NodeId node) {
+        synchronized (entries) {
+            return entries.values().stream()
+                    .filter(NodeUptimeJournalEntry.class::isInstance)
+                    .map(NodeUptimeJournalEntry.class::cast)
+                    .filter(run -> run.node().equals(node.value()))
+                    .max(Comparator.comparing(NodeUptimeJournalEntry::epoch))
+                    .map(NodeUptimeJournalEntry::reason)
+                    .orElse(null);
+        }
     }
 
     void clear() {

@@ -3,12 +3,14 @@ package org.trestle.operations.diagnostics.journal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeDownReason;
 
 /**
  * Groups journal entries by Raft term. Each term is listed with the reason why it ended and the other events that
@@ -19,11 +21,27 @@ final class Timeline {
      * The maximum time between a leader going down and the end of its term for the two to be reported as one event. It
      * includes a margin for clock differences between the nodes.
      */
-    private static final Duration SAME_EVENT_WINDOW = Duration.ofSeconds(5);
+    static final Duration SAME_EVENT_WINDOW = Duration.ofSeconds(5);
+
+    /** How much too early a node that was killed may record its own end. */
+    private static final Duration END_UNCERTAINTY = Journal.MARK_INTERVAL.plus(SAME_EVENT_WINDOW);
 
     private final List<LeaderElectionJournalEntry> terms;
     private final List<NodeUptimeJournalEntry> runs;
     private final List<BridgeFailoverJournalEntry> moves;
+    private final List<Absence> absences;
+
+    /**
+     * A period in which a node did not serve.
+     *
+     * @param to {@link Instant#MAX} if the node has not returned
+     */
+    record Absence(String node, String name, NodeDownReason reason, Instant from, Instant to) {
+        /** Returns whether the node was absent at that time, or had only just returned. */
+        boolean covers(Instant at) {
+            return !from.isAfter(at) && to.isAfter(at.minus(SAME_EVENT_WINDOW));
+        }
+    }
 
     /**
      * One Raft term with its events.
@@ -40,9 +58,10 @@ final class Timeline {
             List<Event> events) {}
 
     /**
-     * An event other than an election.
+     * An event in the cluster.
      *
-     * @param type {@code node-lost}, {@code node-back}, {@code node-new}, {@code bridge-moved} or {@code bridge-lost}
+     * @param type {@code node-lost}, {@code node-back}, {@code node-new}, {@code bridge-moved} or {@code bridge-lost};
+     *     in an {@link Incident}, also {@code leader-lost} and {@code leader-elected}
      * @param about the name of a node, or the JID of a call bridge
      * @param from the node to which a call bridge was connected
      * @param to the node to which it is connected now
@@ -64,6 +83,35 @@ final class Timeline {
                 .sorted(Comparator.comparing(NodeUptimeJournalEntry::epoch))
                 .toList());
         moves = of(BridgeFailoverJournalEntry.class, entries).toList();
+        absences = absences(runs);
+    }
+
+    private static List<Absence> absences(List<NodeUptimeJournalEntry> runs) {
+        Map<String, Instant> returns = new HashMap<>();
+        List<Absence> found = new ArrayList<>();
+        for (int i = runs.size() - 1; i >= 0; i--) {
+            NodeUptimeJournalEntry run = runs.get(i);
+            if (run.to() != null && run.reason() != null) {
+                Instant back = returns.getOrDefault(run.node(), Instant.MAX);
+                found.add(new Absence(
+                        run.node(), run.name(), run.reason(), run.to(), back.isBefore(run.to()) ? run.to() : back));
+            }
+            returns.put(run.node(), run.at());
+        }
+        found.sort(Comparator.comparing(Absence::from));
+        return found;
+    }
+
+    /** Returns the absences of all nodes, the oldest first. */
+    List<Absence> absences() {
+        return absences;
+    }
+
+    /** Returns whether a node is recorded as serving just after that time. */
+    boolean isServedAfter(Instant at) {
+        return runs.stream()
+                .anyMatch(run ->
+                        !run.at().isAfter(at) && (run.to() == null || run.to().isAfter(at)));
     }
 
     /**
@@ -126,21 +174,27 @@ final class Timeline {
         if (next == null) {
             return new TermSummary(term, null, null, null, events);
         }
-        Duration gap = next.gap();
-        NodeUptimeJournalEntry run =
-                last(term, gap == null ? next.at() : next.at().minus(gap), gap == null);
-        Instant to = gap != null ? next.at().minus(gap) : run != null ? run.to() : null;
-        if (gap == null && to != null) {
-            gap = Duration.between(to, next.at());
+        Instant observed = next.gap() == null ? null : next.at().minus(next.gap());
+        Absence absence = leaderAbsence(term, observed == null ? next.at() : observed);
+        Instant to = observed;
+        if (absence != null
+                && (observed == null || absence.from().plus(END_UNCERTAINTY).isBefore(observed))) {
+            // An observer measures from its last contact with the leader's process, which may have outlived its quorum
+            // or have restarted since.
+            to = Collections.min(List.of(absence.from(), next.at()));
         }
-        StepDownOrOutageReason reason = run != null && run.reason() != null
-                ? StepDownOrOutageReason.of(run.reason())
+        if (observed == null) {
+            to = endOfService(term, next, to);
+        }
+        Duration gap = to == null ? null : Duration.between(to, next.at());
+        StepDownOrOutageReason reason = absence != null
+                ? StepDownOrOutageReason.of(absence.reason())
                 : next.stepDownReason() != null
                         ? next.stepDownReason()
                         : next.gap() == null ? null : StepDownOrOutageReason.LATE;
         // If the term ended because its leader went down, do not also list that as one of the term's events.
         String name = term.name();
-        Instant lost = run == null ? null : run.to();
+        Instant lost = absence == null ? null : absence.from();
         return new TermSummary(
                 term,
                 to,
@@ -152,30 +206,49 @@ final class Timeline {
                         .toList());
     }
 
+    /** Returns the absence of the leader that ended its term, which was over by {@code end}; null if it kept serving. */
+    private @Nullable Absence leaderAbsence(LeaderElectionJournalEntry term, Instant end) {
+        return absences.stream()
+                .filter(each -> each.node().equals(term.leader())
+                        && !each.from().isBefore(term.at())
+                        && !each.from().isAfter(end.plus(SAME_EVENT_WINDOW))
+                        && each.to().isAfter(end))
+                .findFirst()
+                .orElse(null);
+    }
+
     /**
-     * Finds out whether a term ended because its leader went down. If so, returns the journal entry for the leader's
-     * period of service; otherwise returns null.
-     *
-     * @param any true if no node observed when the term ended. The leader may then have gone down at any time between
-     *     the start of the term and {@code end}.
+     * Returns the end of a term after which all nodes restarted. If its leader has not returned to report when it went
+     * down, the term lasted at most until the last of the other nodes did.
      */
-    private @Nullable NodeUptimeJournalEntry last(LeaderElectionJournalEntry term, Instant end, boolean any) {
-        NodeUptimeJournalEntry last = null;
-        for (NodeUptimeJournalEntry run : runs) {
-            Instant to = run.to();
-            if (to == null || !run.node().equals(term.leader())) {
-                continue;
-            }
-            boolean fits = any
-                    ? !to.isBefore(term.at()) && !to.isAfter(end)
-                    : Duration.between(to, end).abs().compareTo(SAME_EVENT_WINDOW) <= 0;
-            last = fits ? run : last;
+    private @Nullable Instant endOfService(
+            LeaderElectionJournalEntry term, LeaderElectionJournalEntry next, @Nullable Instant leaderEnd) {
+        if (leaderEnd != null && leaderEnd.isBefore(next.at())) {
+            return leaderEnd;
         }
-        return last;
+        return absences.stream()
+                .filter(each -> each.covers(next.at()) && each.from().isAfter(term.at()))
+                .map(Absence::from)
+                .max(Comparator.naturalOrder())
+                .orElse(null);
+    }
+
+    /** The cluster records a bridge's loss only when it has declared the node lost, so the outage starts with the node's. */
+    private @Nullable Duration outage(BridgeFailoverJournalEntry move) {
+        Duration recorded = move.outage();
+        if (recorded == null) {
+            return null;
+        }
+        return absences.stream()
+                .filter(each ->
+                        each.name().equals(move.from()) && each.covers(move.at().minus(recorded)))
+                .map(each -> Duration.between(each.from(), move.at()))
+                .min(Comparator.naturalOrder())
+                .orElse(recorded);
     }
 
     /** Returns the events, the oldest first. */
-    private List<Event> events() {
+    List<Event> events() {
         List<Event> events = new ArrayList<>();
         for (NodeUptimeJournalEntry run : runs) {
             NodeUptimeJournalEntry before = runs.stream()
@@ -209,7 +282,7 @@ final class Timeline {
                         null,
                         move.from(),
                         move.to(),
-                        move.outage()));
+                        outage(move)));
             }
         }
         events.sort(Comparator.comparing(Event::at));

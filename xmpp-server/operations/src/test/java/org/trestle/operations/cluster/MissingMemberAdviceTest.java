@@ -1,0 +1,76 @@
+package org.trestle.operations.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.DialFailure;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Placement;
+
+final class MissingMemberAdviceTest {
+    private static ClusterStatus.Peer member(int number, @Nullable DialFailure failure) {
+        NodeAddress address = new NodeAddress("10.0.0." + number, 5290);
+        return new ClusterStatus.Peer(
+                new NodeId("1f0000000000000" + number),
+                "xmpp" + number,
+                address,
+                address,
+                true,
+                failure == null,
+                Duration.ZERO,
+                false,
+                Placement.NONE,
+                null,
+                failure);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            REFUSED           | DISK_FULL | true  | false | free some disk space on 10.0.0.3
+            REFUSED           | KILLED    | true  | false | it was killed or crashed; start it
+            UNREACHABLE       | STOPPED   | true  | true  | it was shut down; start it
+            REFUSED           | SILENT    | true  | true  | is unreachable; start it
+            UNREACHABLE       |           | false | true  | is unreachable; start it
+            UNTRUSTED         | DISK_FULL | true  | false | start it with an empty data directory
+            UNTRUSTED         |           | false | false | if it shows this cluster with a quorum
+            REJECTED          |           | false | false | if it shows this cluster with a quorum
+            REJECTED          |           | true  | false | check its clock
+            CERTIFICATE_DATES |           | true  | false | check the clocks
+            UNRESOLVED        |           | true  | false | DNS record
+            UNRESPONSIVE      | SILENT    | true  | false | paused
+            OTHER_NODE        |           | true  | false | xmpp cluster relocate
+            INCOMPATIBLE      | STOPPED   | true  | false | the same release
+            """)
+    void adviceFollowsTheCause(
+            DialFailure failure,
+            @Nullable NodeDownReason ending,
+            boolean hasQuorum,
+            boolean namesPort,
+            String expected) {
+        List<ClusterStatus.Peer> peers =
+                List.of(member(1, null), member(2, hasQuorum ? null : failure), member(3, failure));
+        ClusterStatus status = new ClusterStatus(
+                peers.get(0).id(),
+                true,
+                hasQuorum ? NodeRole.LEADER : NodeRole.NO_QUORUM,
+                1,
+                null,
+                null,
+                null,
+                1,
+                peers);
+        String text =
+                MissingMemberAdvice.of(status, peers.get(2), ending, "start").describe(peers.get(2));
+        assertTrue(text.contains(expected), text);
+        assertEquals(namesPort, text.contains("port 5290"), text);
+    }
+}
