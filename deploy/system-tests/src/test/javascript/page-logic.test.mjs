@@ -102,3 +102,12 @@ test("a participant has a relay in another site for each transport", () => {
   assert.deepEqual(select("east", "east", "west"),
     ["turn:r0:3478 udp", "turn:r2:3478 udp", "turn:r0:3478 tcp", "turn:r2:3478 tcp", "turns:r0:5349 tcp", "turns:r0:443 tcp", "turns:r2:443 tcp"]);
 });
+
+test("a participant keeps relays of both IP versions", () => {
+  const services = ["2001:db8::1", "2001:db8::2", "192.0.2.1", "192.0.2.2"].map((host) => {
+    const attributes = new Map(Object.entries({ type: "turn", transport: "tcp", port: "3478", host, username: "user" }));
+    return { getAttribute: (/** @type {string} */ name) => attributes.get(name) };
+  });
+  assert.deepEqual(selectIceServers(/** @type {any} */ ({ getElementsByTagNameNS: () => services })).map(({ urls }) => urls),
+    ["turn:[2001:db8::1]:3478?transport=tcp", "turn:192.0.2.1:3478?transport=tcp"]);
+});

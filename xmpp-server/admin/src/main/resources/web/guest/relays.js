@@ -24,7 +24,18 @@ export function selectIceServers(answer) {
     return {type: attribute('type'), transport: attribute('transport') || 'udp', host, port: attribute('port'), site: attribute('site'),
       username: attribute('username'), credential: attribute('password')};
   };
-  const relays = [...answer.getElementsByTagNameNS(SERVICES, 'service')].map(read).filter(({type, username}) => type.startsWith('turn') && username);
+  const all = [...answer.getElementsByTagNameNS(SERVICES, 'service')].map(read).filter(({type, username}) => type.startsWith('turn') && username);
+  // A browser that is offered both IP versions may reach only one of them.
+  const ipv6 = all.filter(({host}) => host.startsWith('['));
+  const others = all.filter((relay) => !ipv6.includes(relay));
+  return [...nearest(ipv6), ...nearest(others)];
+}
+
+/**
+ * @param {Record<'type' | 'transport' | 'host' | 'port' | 'site' | 'username' | 'credential', string>[]} relays
+ * @returns {RTCIceServer[]}
+ */
+function nearest(relays) {
   const udp = relays.filter(({type, transport}) => type === 'turn' && transport === 'udp');
   const tls = relays.filter(({type}) => type === 'turns');
   const tcp = relays.filter(({type, transport}) => type === 'turn' && transport === 'tcp');

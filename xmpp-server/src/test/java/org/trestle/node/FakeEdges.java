@@ -51,6 +51,7 @@ final class FakeEdges implements EdgeAdminOperations {
             29999,
             3000,
             0,
+            "",
             "");
 
     private final EdgeStore store;

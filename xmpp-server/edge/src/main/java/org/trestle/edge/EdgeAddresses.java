@@ -93,7 +93,8 @@ public final class EdgeAddresses {
                 turn.relayPorts().last(),
                 (int) edge.timeout().toMillis(),
                 edge.serverPort(),
-                edge.site());
+                edge.site(),
+                plan.ipv6Host());
     }
 
     static List<PortCheck.Port> ports(EdgeConfig edge) {

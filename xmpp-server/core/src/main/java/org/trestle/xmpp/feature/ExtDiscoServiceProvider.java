@@ -2,6 +2,7 @@ package org.trestle.xmpp.feature;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -14,8 +15,23 @@ public interface ExtDiscoServiceProvider {
      *
      * @param type {@code stun}, {@code turn} or {@code turns}
      * @param transport {@code udp} or {@code tcp}
+     * @param ipv6Alternative whether this is the IPv6 address of a service that is also offered at an IPv4 address
      */
-    record Service(String type, String transport, String host, int port) {}
+    record Service(String type, String transport, String host, int port, boolean ipv6Alternative) {
+        public Service(String type, String transport, String host, int port) {
+            this(type, transport, host, port, false);
+        }
+
+        /** Returns the services, followed by an alternative for each one at {@code ipv4Host} unless {@code ipv6Host} is empty. */
+        public static List<Service> withIpv6(List<Service> services, String ipv4Host, String ipv6Host) {
+            return Stream.concat(
+                            services.stream(),
+                            services.stream()
+                                    .filter(each -> !ipv6Host.isEmpty() && each.host.equals(ipv4Host))
+                                    .map(each -> new Service(each.type, each.transport, ipv6Host, each.port, true)))
+                    .toList();
+        }
+    }
 
     /** Credentials for one entity. {@code expires} is null if they have no known expiry time. */
     record Login(String username, String password, @Nullable Instant expires) {

@@ -15,6 +15,7 @@ import org.trestle.runtime.config.HostName;
  * @param serverPort the server-to-server port; if it is disabled, the edge also opens no connections to other XMPP
  *     servers
  * @param site the edge's site label; empty if it has none
+ * @param ipv6Host the IPv6 address of its relay if {@code publicAddress} is an IPv4 address; empty if there is none
  */
 public record AdvertisedEdgeConfig(
         InetAddress publicAddress,
@@ -28,7 +29,8 @@ public record AdvertisedEdgeConfig(
         int lastRelayPort,
         int timeoutMillis,
         int serverPort,
-        String site) {
+        String site,
+        String ipv6Host) {
     /**
      * The allowed range of the timeout after which a silent control connection between node and edge is considered
      * lost.
@@ -40,6 +42,9 @@ public record AdvertisedEdgeConfig(
     public AdvertisedEdgeConfig {
         if (!site.isEmpty() && !Placement.isSiteLabel(site)) {
             throw new IllegalArgumentException("the site label is invalid");
+        }
+        if (!ipv6Host.isEmpty() && (!ipv6Host.matches("[0-9a-f:]+") || !NetUtil.isValidIpV6Address(ipv6Host))) {
+            throw new IllegalArgumentException("the IPv6 address is invalid");
         }
         if (!turnName.isEmpty() && HostName.problem(turnName) != null) {
             throw new IllegalArgumentException("the TURN name is not a host name");

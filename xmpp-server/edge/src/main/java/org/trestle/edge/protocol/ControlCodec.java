@@ -183,7 +183,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                         ControlMessageFieldCodec.text(in),
                         ControlMessageFieldCodec.text(in),
                         ControlMessageFieldCodec.text(in),
-                        site(in));
+                        optionalText(in));
             case WELCOME -> new Welcome(profile(in));
             case REFUSED -> new Refused(ControlMessageFieldCodec.text(in));
             case HEARTBEAT -> new Heartbeat(in.readLong(), in.readBoolean());
@@ -246,6 +246,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         out.writeInt(profile.timeoutMillis());
         out.writeShort(profile.serverPort());
         out.writeUTF(profile.site());
+        out.writeUTF(profile.ipv6Host());
     }
 
     private static AdvertisedEdgeConfig profile(DataInputStream in) throws IOException {
@@ -261,11 +262,12 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                 in.readUnsignedShort(),
                 in.readInt(),
                 in.available() > 0 ? in.readUnsignedShort() : 0,
-                site(in));
+                optionalText(in),
+                optionalText(in));
     }
 
-    /** Reads the site label at the end of a greeting. Earlier releases send none. */
-    private static String site(DataInputStream in) throws IOException {
+    /** Reads a field at the end of a greeting, which earlier releases do not send. */
+    private static String optionalText(DataInputStream in) throws IOException {
         return in.available() > 0 ? ControlMessageFieldCodec.text(in) : "";
     }
 }

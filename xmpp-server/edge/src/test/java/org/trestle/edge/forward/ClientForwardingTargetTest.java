@@ -36,6 +36,7 @@ final class ClientForwardingTargetTest {
             29999,
             3000,
             0,
+            "",
             "");
 
     private static ByteBuf hello(@Nullable String name, @Nullable String protocol) throws Exception {

@@ -48,7 +48,8 @@ final class ControlCodecTest {
                     65_535,
                     3000,
                     5269,
-                    "east")),
+                    "east",
+                    "2001:db8::5")),
             new ControlMessage.Refused("no"),
             new ControlMessage.Heartbeat(-5, true),
             new ControlMessage.HeartbeatReply(-5, 1000, true, false, true),
@@ -174,9 +175,9 @@ final class ControlCodecTest {
     @Test
     void theGreetingOfAnEarlierReleaseHasNoSite() {
         ControlMessage hello = new ControlMessage.Hello(1, "id", "instance", "name", "");
-        ControlMessage welcome = new ControlMessage.Welcome(
-                new AdvertisedEdgeConfig(CLIENT.getAddress(), 443, 5222, 0, 3478, 0, "", 50_000, 65_535, 3000, 0, ""));
-        Map.of(hello, 2, welcome, 4).forEach((message, newBytes) -> {
+        ControlMessage welcome = new ControlMessage.Welcome(new AdvertisedEdgeConfig(
+                CLIENT.getAddress(), 443, 5222, 0, 3478, 0, "", 50_000, 65_535, 3000, 0, "", ""));
+        Map.of(hello, 2, welcome, 6).forEach((message, newBytes) -> {
             EmbeddedChannel channel = new EmbeddedChannel(new ControlCodec(ControlCodec.MAX_GREETING_BYTES));
             channel.writeOutbound(message);
             ByteBuf frame = channel.readOutbound();

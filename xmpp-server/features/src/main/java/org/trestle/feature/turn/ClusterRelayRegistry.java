@@ -179,7 +179,8 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
                 names.certificate(),
                 names.tlsHost(),
                 relay.load(),
-                NatBypassRoutePlanner.directHost(plan, clusterAddresses));
+                NatBypassRoutePlanner.directHost(plan, clusterAddresses),
+                cluster.level() < Cluster.LEVEL_READ_CONDITIONS ? "" : plan.ipv6Host());
     }
 
     private void poll() {
@@ -265,7 +266,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
             into.add(new Service("turns", "tcp", relay.hostForTls(), relay.sharedPort()));
         }
         into.add(new Service("stun", "udp", relay.host(), relay.port()));
-        return into;
+        return Service.withIpv6(into, relay.host(), relay.ipv6Host());
     }
 
     /**
@@ -338,7 +339,8 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
                         written.certificateName(),
                         written.tlsHost(),
                         wanted.load(),
-                        written.directHost()));
+                        written.directHost(),
+                        written.ipv6Host()));
     }
 
     /** Returns all currently known relays, with this node's relay first, and then those of its site. */
@@ -401,7 +403,8 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
 
     private @Nullable TransportAddress alternate(FiveTuple client, int below) {
         for (AdvertisedRelayStatus relay : usable()) {
-            InetAddress host = NetUtil.createInetAddressFromIpAddressString(relay.host());
+            InetAddress host = NetUtil.createInetAddressFromIpAddressString(
+                    client.client().isIpv4() || relay.ipv6Host().isEmpty() ? relay.host() : relay.ipv6Host());
             int port = relay.portFor(client.transport(), isShared(client));
             if (host == null
                     || port == 0
@@ -422,8 +425,8 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         String host = NetUtil.toAddressString(alternate.socketAddress().getAddress());
         return known.stream()
                 .map(KnownRelay::relay)
-                .filter(relay ->
-                        relay.host().equals(host) && !relay.certificateName().isEmpty())
+                .filter(relay -> (relay.host().equals(host) || relay.ipv6Host().equals(host))
+                        && !relay.certificateName().isEmpty())
                 .map(AdvertisedRelayStatus::certificateName)
                 .findFirst()
                 .orElse(null);

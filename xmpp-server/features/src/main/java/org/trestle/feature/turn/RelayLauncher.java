@@ -70,10 +70,13 @@ public final class RelayLauncher {
             ListenAddresses.of(request.listenSpecs());
         }
         HostNetwork network = dependencies.network().refresh();
-        requireSeparatePorts(
-                Objects.equals(before.publicAddress(), after.publicAddress())
-                        ? addresses.preview(request, network)
-                        : addresses.verify(request, network));
+        boolean samePublicAddress = Objects.equals(before.publicAddress(), after.publicAddress());
+        RelayAddressPlan plan =
+                samePublicAddress ? addresses.preview(request, network) : addresses.verify(request, network);
+        requireSeparatePorts(plan);
+        if (!samePublicAddress) {
+            RelayAddressPlanner.checkPublicAddress(plan, network);
+        }
     }
 
     private RelayAddressPlan plan(LocalTurnSettings now, @Nullable RelayAddressPlan running) throws ConsoleException {

@@ -93,6 +93,9 @@ final class TurnCredentialRowCodec {
             out.writeUTF(relay.certificateName());
             out.writeUTF(relay.tlsHost());
             out.writeUTF(relay.directHost());
+            if (!relay.ipv6Host().isEmpty()) {
+                out.writeUTF(relay.ipv6Host());
+            }
         });
     }
 
@@ -106,12 +109,13 @@ final class TurnCredentialRowCodec {
             int sharedPort = in.readInt();
             PortRange ports = new PortRange(in.readInt(), in.readInt());
             String name = in.readUTF();
-            // The last two fields are optional, because nodes of older releases do not write them.
+            // The last three fields are optional, because nodes of older releases do not write them.
             String tlsHost = in.available() == 0 ? "" : in.readUTF();
             String directHost = in.available() == 0 ? "" : in.readUTF();
+            String ipv6Host = in.available() == 0 ? "" : in.readUTF();
             NodeId node = new NodeId(row.key());
             return new AdvertisedRelayStatus(
-                    node, host, port, tlsPort, sharedPort, accepting, ports, name, tlsHost, load, directHost);
+                    node, host, port, tlsPort, sharedPort, accepting, ports, name, tlsHost, load, directHost, ipv6Host);
         });
     }
 

@@ -26,6 +26,7 @@ import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.relay.EmbeddedTurnRelay;
 import org.trestle.runtime.relay.NatBypassRoutePlanner;
 import org.trestle.runtime.relay.RelayAddressPlan;
+import org.trestle.runtime.relay.RelayAddressPlanner;
 import org.trestle.runtime.relay.RelayAddressTracker;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.settings.LocalNodeSettings;
@@ -144,7 +145,8 @@ public final class TurnService implements TurnAdminOperations {
     }
 
     @Override
-    public void change(LocalTurnSettings after) throws ConsoleException {
+    public void change(LocalTurnSettings wanted) throws ConsoleException {
+        LocalTurnSettings after = wanted.withInterfaceNames();
         dependencies.changes().runAndWait(() -> {
             if (!after.equals(state())) {
                 dependencies
@@ -281,6 +283,12 @@ public final class TurnService implements TurnAdminOperations {
     @Override
     public List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> transports)
             throws ConsoleException {
+        RelayAddressPlan running = plan();
+        if (running != null) {
+            // The probe would succeed, because it bypasses the public address.
+            RelayAddressPlanner.checkPublicAddress(
+                    running, dependencies.network().current());
+        }
         return new ClusterRelayProber(
                         dependencies.relays(), dependencies.tables(), dependencies.timers()::now, new SecureRandom())
                 .run(from, to, transports);

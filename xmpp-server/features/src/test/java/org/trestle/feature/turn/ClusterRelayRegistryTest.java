@@ -116,6 +116,19 @@ final class ClusterRelayRegistryTest {
     }
 
     @Test
+    void theIpv6AddressOfAnotherRelayIsOfferedAndIsAnAlternate() {
+        done(tables.announce(new AdvertisedRelayStatus(
+                SECOND, "10.61.7.2", 3478, 0, 0, true, new PortRange(50_000, 50_100), "", "", 40, "", "2001:db8::2")));
+        relays.refresh();
+        assertTrue(relays.services().contains(new Service("turn", "udp", "2001:db8::2", 3478, true)));
+        FiveTuple client = new FiveTuple(
+                TransportAddress.of(new InetSocketAddress("2001:db8::9", 1000)),
+                TransportAddress.of(new InetSocketAddress("2001:db8::1", 3478)),
+                Transport.UDP);
+        assertEquals(TransportAddress.of(new InetSocketAddress("2001:db8::2", 3478)), relays.alternateFor(client));
+    }
+
+    @Test
     void relayOfADownNodeIsWithdrawnAndClientsAreNotified() {
         down.add(THIRD);
         relays.refresh();

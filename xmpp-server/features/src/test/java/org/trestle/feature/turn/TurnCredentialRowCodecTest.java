@@ -53,7 +53,7 @@ final class TurnCredentialRowCodecTest {
     void relays() {
         NodeId node = new NodeId("1f00000000000001");
         AdvertisedRelayStatus relay = new AdvertisedRelayStatus(
-                node, "h", 3478, 5349, 443, true, new PortRange(40000, 40999), "c", "t", 12, "10.0.0.1");
+                node, "h", 3478, 5349, 443, true, new PortRange(40000, 40999), "c", "t", 12, "10.0.0.1", "");
         String bytes = "0100016800000d96000014e5010000000c000001bb00009c400000a027000163000174";
         String withDirectHost = bytes + "000831302e302e302e31";
         assertEquals(withDirectHost, hex(TurnCredentialRowCodec.encode(relay)));

@@ -20,6 +20,7 @@ import org.trestle.turn.relay.Transport;
  *     half a minute old
  * @param directHost the address at which the other relays reach its relayed ports without crossing a NAT; empty if
  *     there is none
+ * @param ipv6Host its IPv6 address if {@code host} is an IPv4 address; empty if there is none
  */
 public record AdvertisedRelayStatus(
         NodeId node,
@@ -32,7 +33,8 @@ public record AdvertisedRelayStatus(
         String certificateName,
         String tlsHost,
         int load,
-        String directHost) {
+        String directHost,
+        String ipv6Host) {
     /**
      * Creates an announcement without a private address ({@code directHost}), so the other relays reach this relay only
      * at {@code host}.
@@ -48,7 +50,7 @@ public record AdvertisedRelayStatus(
             String certificateName,
             String tlsHost,
             int load) {
-        this(node, host, port, tlsPort, sharedPort, accepting, relayPorts, certificateName, tlsHost, load, "");
+        this(node, host, port, tlsPort, sharedPort, accepting, relayPorts, certificateName, tlsHost, load, "", "");
     }
 
     /** Returns the host advertised to TLS clients. */

@@ -1,5 +1,6 @@
 package org.trestle.runtime.relay;
 
+import io.netty.util.NetUtil;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -88,6 +89,16 @@ public record RelayAddressPlan(
     /** Returns the address that is advertised to clients. */
     public InetAddress advertisedAddress() {
         return publicAddress == null ? localAddress() : publicAddress;
+    }
+
+    /** Returns the IPv6 address of a relay that is advertised at an IPv4 address, or an empty string if it has none. */
+    public String ipv6Host() {
+        return relayIpv6 == null
+                        || relayIpv6.isLoopbackAddress()
+                        || !listen.contains(relayIpv6)
+                        || advertisedAddress() instanceof Inet6Address
+                ? ""
+                : NetUtil.toAddressString(relayIpv6);
     }
 
     /** Returns the main address, at which clients reach the relay directly or through the NAT. */

@@ -7,9 +7,11 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.peer.AddressScope;
 import org.trestle.runtime.network.HostAddress;
 import org.trestle.runtime.network.HostNetwork;
 import org.trestle.runtime.ports.ListenAddresses;
@@ -25,7 +27,7 @@ public final class RelayAddressPlanner {
      *
      * @param defaultAddress the node's listen address, which applies if none is set for the relay
      * @param preferred the address at which others reach the node; used for relayed ports if the relay listens on all
-     *     addresses
+     *     addresses, unless it is private and outside clients arrive at another one
      */
     public record Request(TurnConfig config, LocalTurnSettings state, String defaultAddress, String preferred) {
         public List<String> listenSpecs() {
@@ -61,7 +63,7 @@ public final class RelayAddressPlanner {
         TurnConfig config = request.config();
         List<InetAddress> named =
                 ListenAddresses.available(request.listenSpecs(), network).addresses();
-        List<InetAddress> candidates = relayCandidates(request, named, network);
+        List<InetAddress> candidates = relayCandidates(request, named, publicAddresses(request, records), network);
         InetAddress ipv4 = first(candidates, Inet4Address.class);
         InetAddress ipv6 = first(candidates, Inet6Address.class);
         Integer tlsPort = request.state().tlsPort();
@@ -75,6 +77,34 @@ public final class RelayAddressPlanner {
                 ipv6,
                 publicAddress(request, ipv4 != null, ipv6 != null, records),
                 config);
+    }
+
+    /** Fails if the public address belongs to this host, so that no NAT translates it, and the relay uses another one. */
+    public static void checkPublicAddress(RelayAddressPlan plan, HostNetwork network) throws ConsoleException {
+        InetAddress address = plan.publicAddress();
+        if (address == null
+                || address.isLoopbackAddress()
+                || address.equals(plan.relayIpv4())
+                || address.equals(plan.relayIpv6())) {
+            return;
+        }
+        HostAddress own = network.find(address).orElse(null);
+        if (own != null) {
+            throw new ConsoleException("no media can arrive at the public address " + own
+                    + ", because the relay's ports are on another address of this host; "
+                    + (plan.config().relayAddress() == null
+                            ? "run \"turn listen " + own.link().name() + "\""
+                            : "correct trestle.turn.relay-address"));
+        }
+    }
+
+    private static List<InetAddress> publicAddresses(Request request, Function<String, List<InetAddress>> records) {
+        String host = request.publicHost();
+        if (host == null) {
+            return List.of();
+        }
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+        return address == null ? records.apply(host) : List.of(address);
     }
 
     private static @Nullable InetAddress publicAddress(
@@ -118,7 +148,8 @@ public final class RelayAddressPlanner {
     }
 
     /** Returns the addresses for relayed ports. The first of each IP version is used. */
-    private static List<InetAddress> relayCandidates(Request request, List<InetAddress> named, HostNetwork network)
+    private static List<InetAddress> relayCandidates(
+            Request request, List<InetAddress> named, List<InetAddress> publicAddresses, HostNetwork network)
             throws ConsoleException {
         List<InetAddress> candidates = new ArrayList<>();
         String configured = request.config().relayAddress();
@@ -131,8 +162,17 @@ public final class RelayAddressPlanner {
             candidates.add(address);
         }
         boolean everywhere = named.stream().anyMatch(InetAddress::isAnyLocalAddress);
+        publicAddresses.stream()
+                .filter(address -> !address.isLoopbackAddress()
+                        && network.find(address).isPresent()
+                        && (everywhere || named.contains(address)))
+                .forEach(candidates::add);
         InetAddress preferred = NetUtil.createInetAddressFromIpAddressString(request.preferred());
         if (everywhere && preferred != null && !preferred.isAnyLocalAddress() && network.canBind(preferred)) {
+            // An address that the operator has chosen for the clients' connections is also right for their media.
+            if (!request.preferred().equals(request.defaultAddress())) {
+                outsideAddress(preferred, publicAddresses, network).ifPresent(candidates::add);
+            }
             candidates.add(preferred);
         }
         named.stream()
@@ -152,6 +192,27 @@ public final class RelayAddressPlanner {
                     .forEach(candidates::add);
         }
         return candidates;
+    }
+
+    /**
+     * Returns the address at which outside clients arrive, if the node's own is on a private network for the cluster. A
+     * private uplink counts only with a public address, because that of a virtual machine may be reachable by nobody.
+     */
+    private static Optional<InetAddress> outsideAddress(
+            InetAddress preferred, List<InetAddress> publicAddresses, HostNetwork network) {
+        HostAddress own = network.find(preferred).orElse(null);
+        if (own == null || preferred.isLoopbackAddress() || !AddressScope.isInternal(own.text())) {
+            return Optional.empty();
+        }
+        boolean hasNat = publicAddresses.stream()
+                .anyMatch(address -> !AddressScope.isInternal(NetUtil.toAddressString(address)));
+        return network.reachable().stream()
+                .filter(each -> network.isUplink(each) && each.isIpv4() == own.isIpv4())
+                .filter(each -> publicAddresses.isEmpty()
+                        ? !AddressScope.isInternal(each.text())
+                        : hasNat && !network.isUplink(own))
+                .map(HostAddress::address)
+                .findFirst();
     }
 
     private static @Nullable InetAddress first(List<InetAddress> addresses, Class<? extends InetAddress> family) {

@@ -116,6 +116,11 @@ public final class RelayAddressTracker {
             found.add(
                     unresolved(name) + ", so clients are offered " + NetUtil.toAddressString(plan.advertisedAddress()));
         }
+        try {
+            RelayAddressPlanner.checkPublicAddress(plan, network);
+        } catch (ConsoleException mismatch) {
+            found.add(String.valueOf(mismatch.getMessage()));
+        }
         List<InetAddress> listen = new ArrayList<>();
         for (InetAddress address : plan.listen()) {
             try {

@@ -19,7 +19,18 @@ final class NatBypassRoutePlannerTest {
 
     private static AdvertisedRelayStatus relay(String id, String host, String directHost) {
         return new AdvertisedRelayStatus(
-                new NodeId(id.repeat(16)), host, 3478, 0, 0, true, new PortRange(24000, 29999), "", "", 0, directHost);
+                new NodeId(id.repeat(16)),
+                host,
+                3478,
+                0,
+                0,
+                true,
+                new PortRange(24000, 29999),
+                "",
+                "",
+                0,
+                directHost,
+                "");
     }
 
     private static TransportAddress address(String text) {

@@ -115,4 +115,39 @@ final class RelayAddressTrackerTest {
         assertEquals(1, tracker.problems().size());
         assertThrows(ConsoleException.class, () -> tracker.verify(request, HOST));
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            192.0.2.5  |             | eth1 10.0.0.11/24; eth0 192.0.2.5/24; default eth0 192.0.2.1 0
+            192.0.2.5  |             | eth0 10.0.0.11/24; eth0 192.0.2.5/24; default eth0 192.0.2.1 0
+            192.0.2.9  | 192.0.2.9   | eth1 10.0.0.11/24; eth0 192.0.2.5/24; eth0 192.0.2.9/32; default eth0 192.0.2.1 0
+            172.31.0.5 | 203.0.113.7 | wg0 10.0.0.11/24 p2p; eth0 172.31.0.5/24; default eth0 172.31.0.1 0
+            10.0.0.11  | 203.0.113.7 | eth0 10.0.0.10/24; eth0 10.0.0.11/24; default eth0 10.0.0.1 0
+            10.0.0.11  |             | eth1 10.0.0.11/24; eth0 10.0.2.15/24; default eth0 10.0.2.2 0
+            """)
+    void aPrivateNodeAddressLeavesTheRelayWhereClientsArrive(String bound, String publicAddress, String description)
+            throws Exception {
+        Request request = new Request(
+                TurnOptions.read(ConfigFile.read(null)),
+                DEFAULTS.withPublicAddress(publicAddress),
+                "0.0.0.0",
+                "10.0.0.11");
+        assertEquals(ip(bound), tracker.preview(request, host(description)).relayIpv4());
+    }
+
+    @Test
+    void aPublicAddressOfThisHostThatTheRelayDoesNotUseIsReported() throws Exception {
+        HostNetwork both = host(UPLINK + "; eth1 10.0.0.11/24");
+        Request request = request(DEFAULTS.withListen(List.of("eth1")).withPublicAddress("192.0.2.5"), both);
+        tracker.plan(request, both, tracker.preview(request, both));
+        assertTrue(tracker.problems().toString().contains("turn listen eth0"), tracker.problems()::toString);
+    }
+
+    @Test
+    void onlyADualStackRelayHasASecondAddress() throws Exception {
+        assertEquals(
+                "2001:db8::5", running(host(UPLINK + "; eth0 2001:db8::5/64")).ipv6Host());
+        assertEquals("", running(host("eth0 2001:db8::5/64")).ipv6Host());
+        assertEquals("", running(HOST).ipv6Host());
+    }
 }

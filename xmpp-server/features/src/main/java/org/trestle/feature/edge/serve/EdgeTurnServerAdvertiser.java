@@ -69,7 +69,7 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
             AdvertisedEdgeConfig profile = link.profile();
             if (profile != null && link.relaying() && !link.edge().draining()) {
                 List<Service> offered = outside
-                        ? publicServices(profile)
+                        ? Service.withIpv6(publicServices(profile), profile.publicHost(), profile.ipv6Host())
                         : List.of(new Service("turn", "udp", link.edge().host(), profile.turnPort()));
                 offered.forEach(service -> services.putIfAbsent(service, link));
             }

@@ -111,12 +111,13 @@ public final class ExtDiscoFeature implements Feature {
 
     /** Returns the services with the nearest first. A call bridge states its site, which may differ from its node's. */
     private static List<Offer> offers(FeatureContext context, Side side, IqRequest request) {
-        ConnectedPeer session = context.services()
-                .localSession(Objects.requireNonNull(request.iq().from()));
-        return side.services()
+        Jid requester = Objects.requireNonNull(request.iq().from());
+        ConnectedPeer session = context.services().localSession(requester);
+        List<Offer> offers = side.services()
                 .offers(
                         session == null ? null : session.connectionPeer().edge(),
                         Objects.requireNonNullElse(request.element().attribute("site"), ""));
+        return ServiceSelector.of(context, requester).select(offers);
     }
 
     private static void list(List<Offer> offers, ServiceUpdatePusher push, IqRequest request, Logins logins) {

@@ -181,14 +181,16 @@ final class ServiceUpdatePusher {
         context.router().route(Iq.of(Iq.Type.SET, subscribe.server(), subscribe.requester(), id, list.build()), null);
     }
 
-    private static void describe(
+    private void describe(
             List<Element> into,
             Subscriber subscribe,
             List<Service> services,
             ExtDiscoServiceProvider.Logins logins,
             String action) {
+        ServiceSelector selector = ServiceSelector.of(context, subscribe.requester());
         for (Service service : services) {
-            if (subscribe.type() == null || subscribe.type().equals(service.type())) {
+            if (selector.includes(service)
+                    && (subscribe.type() == null || subscribe.type().equals(service.type()))) {
                 into.add(ServiceElements.element(service, logins.of(service), action));
             }
         }

@@ -74,7 +74,7 @@ final class EdgeFindingsTest {
 
     private AdvertisedEdgeConfig profile() {
         return new AdvertisedEdgeConfig(
-                address(publicAddress), 443, 5222, 80, 3478, 0, "turn.example.net", 24000, 29999, 3000, 0, "");
+                address(publicAddress), 443, 5222, 80, 3478, 0, "turn.example.net", 24000, 29999, 3000, 0, "", "");
     }
 
     private EdgeStatusReport report() {
