@@ -1,6 +1,7 @@
 package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -90,6 +91,11 @@ final class ReleaseIT {
         String index = Files.readString(TARGET.resolve("image/index.json"));
         String version = index.replaceAll("(?s).*\"org.opencontainers.image.ref.name\":\"([^\"]+)\".*", "$1");
         Shell.run("umoci", "unpack", "--image", TARGET.resolve("image") + ":" + version, bundle.toString());
+        assertFalse(
+                Files.exists(bundle.resolve("rootfs/opt/trestle/runtime/lib/security/cacerts")),
+                "the CAs of the build machine are not shipped");
+        assertTrue(Files.readString(bundle.resolve("rootfs/etc/ssl/certs/ca-certificates.crt"))
+                .contains("BEGIN CERTIFICATE"));
         // Imitate a container engine: there is no terminal, and a new volume gets the owner of its directory in the
         // image.
         Path settings = bundle.resolve("config.json");
