@@ -20,7 +20,7 @@ export function selectIceServers(answer) {
   const read = (service) => {
     /** @param {string} name */
     const attribute = (name) => service.getAttribute(name) ?? '';
-    const host = attribute('host').includes(':') ? `[${attribute('host')}]` : attribute('host');
+    const host = /^[^[]*:/.test(attribute('host')) ? `[${attribute('host')}]` : attribute('host');
     return {type: attribute('type'), transport: attribute('transport') || 'udp', host, port: attribute('port'), site: attribute('site'),
       username: attribute('username'), credential: attribute('password')};
   };

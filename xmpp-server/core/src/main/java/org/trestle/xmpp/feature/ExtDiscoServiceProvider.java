@@ -22,6 +22,13 @@ public interface ExtDiscoServiceProvider {
             this(type, transport, host, port, false);
         }
 
+        /** Returns this service with its host as a URL has it, which puts an IPv6 address in brackets. */
+        public Service withUrlHost() {
+            return host.contains(":") && !host.startsWith("[")
+                    ? new Service(type, transport, "[" + host + "]", port, ipv6Alternative)
+                    : this;
+        }
+
         /** Returns the services, followed by an alternative for each one at {@code ipv4Host} unless {@code ipv6Host} is empty. */
         public static List<Service> withIpv6(List<Service> services, String ipv4Host, String ipv6Host) {
             return Stream.concat(

@@ -92,6 +92,12 @@ public interface FeatureContext {
     @Nullable
     IqHandler credentialIssuer(String serviceType);
 
+    /** Declares that the clients of these domains copy an external service's host into a URL, so IPv6 needs brackets. */
+    void useUrlHosts(Predicate<String> domains);
+
+    /** Whether {@link #useUrlHosts} applies to this domain. Thread-safe. */
+    boolean usesUrlHosts(String domain);
+
     /** Whether a feature has {@linkplain #reserveDomains reserved} this domain. Thread-safe. */
     boolean isReserved(String domain);
 

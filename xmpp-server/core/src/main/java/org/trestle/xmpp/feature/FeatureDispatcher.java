@@ -72,6 +72,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private final MessageStorageHooks storedMessages = new MessageStorageHooks();
     private final PrivilegeHooks privileges = new PrivilegeHooks();
     private final Map<String, IqHandler> credentialIssuers = new HashMap<>();
+    private Predicate<String> urlHostDomains = domain -> false;
     private final List<AdHocCommand> commands = new ArrayList<>();
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();
@@ -320,6 +321,16 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     @Override
     public @Nullable IqHandler credentialIssuer(String serviceType) {
         return credentialIssuers.get(serviceType);
+    }
+
+    @Override
+    public void useUrlHosts(Predicate<String> domains) {
+        urlHostDomains = urlHostDomains.or(domains);
+    }
+
+    @Override
+    public boolean usesUrlHosts(String domain) {
+        return urlHostDomains.test(domain);
     }
 
     @Override

@@ -80,6 +80,7 @@ public final class JitsiFeature implements Feature {
                         || (each.domain().equals(domain) && TokenSettings.of(tables, domain) != null)));
         context.useShortResumption(account -> installations.all().stream()
                 .anyMatch(each -> each.isServiceAccount(account) || each.hasParticipants(account.domain())));
+        context.useUrlHosts(domain -> installations.all().stream().anyMatch(each -> each.hasParticipants(domain)));
         context.discovery().identities(domain -> identities(installations.at(domain)));
         context.serve(
                 "focus",

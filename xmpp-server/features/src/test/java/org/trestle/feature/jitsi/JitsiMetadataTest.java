@@ -87,6 +87,26 @@ final class JitsiMetadataTest {
     }
 
     @Test
+    void ipv6RelaysHaveBracketsBecauseJitsiCopiesThemIntoUrls() throws Exception {
+        meet.cluster.services.are(new Service("stun", "udp", "2001:db8::1", 3478));
+        bob.send(Iq.of(
+                Iq.Type.GET,
+                null,
+                Jid.of(bob.jid.domain()),
+                "relays",
+                Element.of("services", "urn:xmpp:extdisco:2").build()));
+        Element listed = bob.expectIq(Iq.Type.RESULT, "relays").child("services", "urn:xmpp:extdisco:2");
+        assertNotNull(listed);
+        assertEquals("[2001:db8::1]", listed.children().get(0).attribute("host"));
+
+        meet.meet("standup", alice);
+        enter(bob, ROOM, nick(bob));
+        List<Stanza> before = until(bob, ROOM + "/" + nick(bob));
+        String metadata = json(before.get(before.size() - 1)).toString();
+        assertTrue(metadata.contains("host=[2001:db8::1]"), metadata);
+    }
+
+    @Test
     void changesAreBroadcastAfterANodeFailure() throws Exception {
         Peer carol = meet.participant(2, "standup");
         meet.meet("standup", alice, bob, carol);

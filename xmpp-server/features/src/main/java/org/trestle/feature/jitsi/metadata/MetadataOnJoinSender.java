@@ -51,7 +51,7 @@ record MetadataOnJoinSender(RoomMetadataService service, JitsiServiceContext mee
             json.writeStartObject();
             json.writeStringField("type", each.type());
             json.writeStringField("transport", each.transport());
-            json.writeStringField("host", each.host());
+            json.writeStringField("host", each.withUrlHost().host());
             json.writeStringField("port", Integer.toString(each.port()));
             if (login != null) {
                 json.writeStringField("restricted", "1");

@@ -65,7 +65,7 @@ public final class ExtDiscoFeature implements Feature {
                         // session may
                         // have switched between an edge proxy and a direct connection.
                         (isOutside ? inside : outside).push().forget(request.iq());
-                        list(offers(context, side, request), side.push(), request, logins(context, side, request));
+                        list(context, side, request);
                     }
                 });
         context.iq(
@@ -111,24 +111,28 @@ public final class ExtDiscoFeature implements Feature {
 
     /** Returns the services with the nearest first. A call bridge states its site, which may differ from its node's. */
     private static List<Offer> offers(FeatureContext context, Side side, IqRequest request) {
-        Jid requester = Objects.requireNonNull(request.iq().from());
-        ConnectedPeer session = context.services().localSession(requester);
-        List<Offer> offers = side.services()
+        ConnectedPeer session = context.services()
+                .localSession(Objects.requireNonNull(request.iq().from()));
+        return side.services()
                 .offers(
                         session == null ? null : session.connectionPeer().edge(),
                         Objects.requireNonNullElse(request.element().attribute("site"), ""));
-        return ServiceSelector.of(context, requester).select(offers);
     }
 
-    private static void list(List<Offer> offers, ServiceUpdatePusher push, IqRequest request, Logins logins) {
+    private static void list(FeatureContext context, Side side, IqRequest request) {
+        ServiceSelector selector =
+                ServiceSelector.of(context, Objects.requireNonNull(request.iq().from()));
+        List<Offer> offers = selector.select(offers(context, side, request));
+        Logins logins = logins(context, side, request);
         String type = request.element().attribute("type");
         Element.Builder list = Element.of("services", NAMESPACE).attribute("type", type);
         for (Offer offer : offers) {
             if (type == null || type.equals(offer.service().type())) {
-                list.child(ServiceElements.element(offer, logins.of(offer.service())));
+                list.child(ServiceElements.element(
+                        new Offer(selector.format(offer.service()), offer.site()), logins.of(offer.service())));
             }
         }
-        push.subscribe(request.iq(), type);
+        side.push().subscribe(request.iq(), type);
         request.answer(list.build());
     }
 

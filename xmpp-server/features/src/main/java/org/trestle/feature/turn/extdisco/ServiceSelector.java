@@ -17,12 +17,19 @@ import org.trestle.xmpp.feature.FeatureContext;
  * so it gets the IPv6 addresses first. It keeps the others, because a firewall may admit TURN only over IPv4.
  *
  * @param client the connection of the requester, or null if that is not a client
+ * @param urlHosts see {@link FeatureContext#useUrlHosts}
  */
-record ServiceSelector(@Nullable ConnectionPeer client) {
+record ServiceSelector(@Nullable ConnectionPeer client, boolean urlHosts) {
     static ServiceSelector of(FeatureContext context, Jid requester) {
         ConnectedPeer session =
                 requester.local() == null ? null : context.services().localSession(requester);
-        return new ServiceSelector(session == null ? null : session.connectionPeer());
+        return new ServiceSelector(
+                session == null ? null : session.connectionPeer(), context.usesUrlHosts(requester.domain()));
+    }
+
+    /** Returns the service in the notation that the requester understands. */
+    Service format(Service service) {
+        return urlHosts ? service.withUrlHost() : service;
     }
 
     boolean includes(Service service) {

@@ -191,7 +191,7 @@ final class ServiceUpdatePusher {
         for (Service service : services) {
             if (selector.includes(service)
                     && (subscribe.type() == null || subscribe.type().equals(service.type()))) {
-                into.add(ServiceElements.element(service, logins.of(service), action));
+                into.add(ServiceElements.element(selector.format(service), logins.of(service), action));
             }
         }
     }

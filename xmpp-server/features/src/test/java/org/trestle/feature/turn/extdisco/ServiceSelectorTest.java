@@ -26,7 +26,7 @@ final class ServiceSelectorTest {
         List<Offer> offers = Service.withIpv6(services, "192.0.2.5", ipv6Host).stream()
                 .map(service -> new Offer(service, ""))
                 .toList();
-        ServiceSelector selector = new ServiceSelector(ConnectionPeer.direct(new InetSocketAddress(client, 1)));
+        ServiceSelector selector = new ServiceSelector(ConnectionPeer.direct(new InetSocketAddress(client, 1)), false);
         assertEquals(
                 expected,
                 selector.select(offers).stream()
