@@ -8,7 +8,7 @@ import {t} from '../../shared/i18n.js';
 import {query, ApiError} from '../api.js';
 import {renderSteps, setupSteps} from './setup-steps.js';
 import {sitesCard} from './sites.js';
-import {electionTimes, timeline} from './timeline.js';
+import {electionTimes, summary, timeline} from './timeline.js';
 import {drawCluster} from './cluster-diagram.js';
 import {facts, computeVerdict, ownName, isServing} from './verdict.js';
 
@@ -192,7 +192,7 @@ function show(elements, data, edgeAllocations) {
   fillIfChanged(elements.caption, verdict.caption, () => [verdict.caption]);
   fillIfChanged(elements.facts, values, () => values.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
   fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, isServing(data)], () => bridges(data));
-  fillIfChanged(elements.incidents, data.incidents, () => timeline(data.incidents));
+  fillIfChanged(elements.incidents, data.incidents.map((each) => ({...each, durationMillis: summary(each)})), () => timeline(data.incidents));
   // Do not redraw the card while the user is typing in it.
   if (!elements.sessions.contains(document.activeElement)) {
     fillIfChanged(elements.sessions, load?.nodes.map(({node, answers, people, guests}) => [node, answers, people, guests]), () => sessions(data));

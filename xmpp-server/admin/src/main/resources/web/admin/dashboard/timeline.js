@@ -33,7 +33,7 @@ export function timeline(incidents) {
 }
 
 /** @param {Incident} incident */
-function summary({durationMillis, ongoing, effect, outageMillis, nodes}) {
+export function summary({durationMillis, ongoing, effect, outageMillis, nodes}) {
   const duration = durationMillis === undefined ? t('incident.removed') : t(ongoing ? 'incident.ongoing' : 'incident.lasted', {time: formatMillis(durationMillis)});
   return `${duration} ${t(`effect.${effect}`, {time: formatMillis(outageMillis), nodes: formatList(nodes)})}`;
 }

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -283,6 +284,12 @@ public final class TurnService implements TurnAdminOperations {
     @Override
     public List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> transports)
             throws ConsoleException {
+        if (!dependencies.cluster().serving()
+                && dependencies.tables().credentials().keys().isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY,
+                    "this node cannot issue credentials until it has a quorum; run \"xmpp cluster status\"");
+        }
         RelayAddressPlan running = plan();
         if (running != null) {
             // The probe would succeed, because it bypasses the public address.

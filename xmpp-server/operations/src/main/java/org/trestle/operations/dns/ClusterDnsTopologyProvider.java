@@ -128,4 +128,9 @@ public final class ClusterDnsTopologyProvider {
     ConsoleException missingDomain() {
         return ReadBarrier.missingDomain(cluster);
     }
+
+    /** Returns whether this node has the current settings of the cluster. */
+    boolean isCurrent() {
+        return cluster.serving();
+    }
 }

@@ -34,6 +34,9 @@ public final class DnsCheck {
             "there is no domain whose records could be checked",
             "run \"xmpp domain <domain-name>\"");
 
+    private static final DiagnosticFinding NO_QUORUM = DiagnosticFinding.notVerified(
+            Layer.NAMES, Set.of(), "the domain is not known without a quorum", "run \"xmpp cluster status\"");
+
     private final ClusterDnsTopologyProvider topologySource;
     private final DnsResolver resolver;
     private final ClusterQuery clusterQuery;
@@ -91,8 +94,10 @@ public final class DnsCheck {
     public CompletionStage<List<DiagnosticFinding>> checkLocally() {
         try {
             return CompletableFuture.supplyAsync(topologySource::now, executor)
-                    .thenCompose(topology ->
-                            topology == null ? CompletableFuture.completedFuture(List.of(NO_DOMAIN)) : found(topology));
+                    .thenCompose(topology -> topology == null
+                            ? CompletableFuture.completedFuture(
+                                    List.of(topologySource.isCurrent() ? NO_DOMAIN : NO_QUORUM))
+                            : found(topology));
         } catch (RejectedExecutionException busy) {
             return CompletableFuture.failedFuture(busy);
         }

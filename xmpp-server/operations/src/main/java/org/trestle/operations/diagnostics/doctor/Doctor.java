@@ -123,7 +123,11 @@ public final class Doctor implements Subsystem {
             return findings;
         }
         return Stream.concat(
-                        findings.stream().filter(each -> each.layer().compareTo(Layer.CLUSTER) <= 0),
+                        findings.stream()
+                                .filter(each -> each.layer().compareTo(Layer.CLUSTER) <= 0)
+                                // A check of a service that could not finish is listed in the lowest layer.
+                                .filter(each ->
+                                        each.isProblem() || each.functions().isEmpty()),
                         Stream.of(DiagnosticFinding.notVerified(
                                 Layer.SERVICE,
                                 Set.of(HealthCheckCategory.MEDIA),

@@ -2,8 +2,6 @@ package org.trestle.operations.diagnostics.journal;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -104,13 +102,7 @@ public final class JournalCommands implements Subsystem {
     }
 
     private List<LeaderElectionJournalEntry> elections() throws ConsoleException {
-        List<LeaderElectionJournalEntry> terms =
-                new ArrayList<>(Await.done(journal.collect(), TIMEOUT).entries().stream()
-                        .filter(LeaderElectionJournalEntry.class::isInstance)
-                        .map(LeaderElectionJournalEntry.class::cast)
-                        .toList());
-        Collections.reverse(terms);
-        return terms.stream().limit(MAX_ELECTIONS).toList();
+        return new Timeline(Await.done(journal.collect(), TIMEOUT).entries()).elections(MAX_ELECTIONS);
     }
 
     @Override

@@ -63,6 +63,10 @@ record NodeUptimeJournalEntry(
         if (reason != other.reason) {
             return reason.compareTo(other.reason) < 0 ? this : other;
         }
+        if (reason == NodeDownReason.DISK_FULL) {
+            // The node repeats this report each time that it fails to start.
+            return to.isBefore(other.to) ? this : other;
+        }
         // Prefer the entry with the later end time, because it comes from the node that was last in contact with the
         // node that went down.
         return to.isAfter(other.to) ? this : other;

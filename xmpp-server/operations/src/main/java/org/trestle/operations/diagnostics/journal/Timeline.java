@@ -3,7 +3,6 @@ package org.trestle.operations.diagnostics.journal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -176,16 +175,7 @@ final class Timeline {
         }
         Instant observed = next.gap() == null ? null : next.at().minus(next.gap());
         Absence absence = leaderAbsence(term, observed == null ? next.at() : observed);
-        Instant to = observed;
-        if (absence != null
-                && (observed == null || absence.from().plus(END_UNCERTAINTY).isBefore(observed))) {
-            // An observer measures from its last contact with the leader's process, which may have outlived its quorum
-            // or have restarted since.
-            to = Collections.min(List.of(absence.from(), next.at()));
-        }
-        if (observed == null) {
-            to = endOfService(term, next, to);
-        }
+        Instant to = end(term, next, observed, absence);
         Duration gap = to == null ? null : Duration.between(to, next.at());
         StepDownOrOutageReason reason = absence != null
                 ? StepDownOrOutageReason.of(absence.reason())
@@ -218,19 +208,49 @@ final class Timeline {
     }
 
     /**
-     * Returns the end of a term after which all nodes restarted. If its leader has not returned to report when it went
-     * down, the term lasted at most until the last of the other nodes did.
+     * Returns when a term ended, or null if that is unknown.
+     *
+     * @param observed the last contact with the leader's process, which may have outlived its quorum or have restarted
+     *     since; null if all nodes have restarted
      */
-    private @Nullable Instant endOfService(
-            LeaderElectionJournalEntry term, LeaderElectionJournalEntry next, @Nullable Instant leaderEnd) {
-        if (leaderEnd != null && leaderEnd.isBefore(next.at())) {
-            return leaderEnd;
+    private @Nullable Instant end(
+            LeaderElectionJournalEntry term,
+            LeaderElectionJournalEntry next,
+            @Nullable Instant observed,
+            @Nullable Absence ofLeader) {
+        Instant end = observed == null ? next.at() : observed;
+        List<Absence> waiting = absences.stream()
+                .filter(each -> each.from().isBefore(next.at()) && each.to().isAfter(next.at()))
+                .toList();
+        if (observed == null
+                || (ofLeader != null
+                        && waiting.stream().anyMatch(each -> each.node().equals(next.leader())))) {
+            // Even the next leader had stopped serving, so the term was over when the last node did.
+            end = waiting.stream()
+                    .map(Absence::from)
+                    .filter(term.at()::isBefore)
+                    .filter(end::isAfter)
+                    .max(Comparator.naturalOrder())
+                    .orElse(end);
         }
-        return absences.stream()
-                .filter(each -> each.covers(next.at()) && each.from().isAfter(term.at()))
-                .map(Absence::from)
-                .max(Comparator.naturalOrder())
-                .orElse(null);
+        if (ofLeader != null && ofLeader.from().plus(END_UNCERTAINTY).isBefore(end)) {
+            return ofLeader.from();
+        }
+        return observed == null && end.equals(next.at()) ? null : end;
+    }
+
+    /** Returns at most {@code max} elections, the latest first, with the same times without a leader as the summaries. */
+    List<LeaderElectionJournalEntry> elections(int max) {
+        List<LeaderElectionJournalEntry> elections = new ArrayList<>();
+        for (int i = terms.size() - 1; i >= 0 && elections.size() < max; i--) {
+            LeaderElectionJournalEntry term = terms.get(i);
+            Duration gap = i == 0 || term.gap() == null
+                    ? term.gap()
+                    : summary(terms.get(i - 1), term, List.of()).gap();
+            elections.add(new LeaderElectionJournalEntry(
+                    term.term(), term.leader(), term.name(), term.at(), term.before(), gap, term.stepDownReason()));
+        }
+        return elections;
     }
 
     /** The cluster records a bridge's loss only when it has declared the node lost, so the outage starts with the node's. */

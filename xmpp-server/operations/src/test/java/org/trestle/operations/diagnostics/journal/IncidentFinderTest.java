@@ -86,6 +86,7 @@ final class IncidentFinderTest {
         down(90, DISK_FULL, "b");
         down(100, KILLED, "a");
         down(100, CUT_OFF, "c");
+        down(120, DISK_FULL, "b");
         elect("c", 340, 9);
         up(341, "a", "c");
         up(400, "b");
@@ -106,6 +107,18 @@ final class IncidentFinderTest {
                                 + each.outage())
                         .sorted()
                         .toList());
+    }
+
+    @Test
+    void aShortOutageIsMeasuredFromTheLossOfTheQuorum() {
+        down(97, KILLED, "a", "b");
+        down(100, CUT_OFF, "c");
+        elect("c", 110, 1);
+        up(111, "a", "b", "c");
+        assertEquals(Duration.ofSeconds(10), incidents().get(0).leaderless());
+        assertEquals(
+                Duration.ofSeconds(10),
+                new Timeline(store.all()).elections(1).get(0).gap());
     }
 
     @Test
