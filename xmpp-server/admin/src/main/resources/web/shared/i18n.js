@@ -75,11 +75,12 @@ export const formatNumber = (value, options) => new Intl.NumberFormat(locale(), 
 /**
  * Formats a timestamp, omitting the date if it is today.
  * @param {string | number | Date} at
+ * @param {number | string} [knownDay] a time whose date the reader knows
  */
-export function formatTime(at) {
+export function formatTime(at, knownDay = Date.now()) {
   const date = new Date(at);
-  const today = date.toDateString() === new Date().toDateString();
-  return new Intl.DateTimeFormat(locale(), today ? {timeStyle: 'medium'} : {dateStyle: 'medium', timeStyle: 'short'}).format(date);
+  const sameDay = date.toDateString() === new Date(knownDay).toDateString();
+  return new Intl.DateTimeFormat(locale(), sameDay ? {timeStyle: 'medium'} : {dateStyle: 'medium', timeStyle: 'short'}).format(date);
 }
 
 /**
@@ -117,10 +118,15 @@ export function formatSeconds(seconds) {
 }
 
 /**
- * Formats a duration that may be shorter than a second.
+ * Formats a measured duration with its two largest units, or in milliseconds if it is shorter than a second.
  * @param {number} millis
  */
-export const formatMillis = (millis) => (millis < 1000 ? t('millis', {count: millis}) : formatSeconds(millis / 1000));
+export function formatMillis(millis) {
+  if (millis < 1000) return t('millis', {count: millis});
+  const seconds = millis / 1000;
+  const [[, size], next] = UNITS.filter(([, least]) => seconds >= least);
+  return next && seconds % size >= next[1] ? `${formatSeconds(seconds)} ${formatSeconds(seconds % size)}` : formatSeconds(seconds);
+}
 
 /**
  * Formats a list according to the language.

@@ -16,8 +16,11 @@ const SAME_MOVE_MILLIS = 5000;
 /** @param {Incident[]} incidents */
 export const electionTimes = (incidents) => incidents.flatMap(({events}) => events).filter(({what}) => what === 'leader-elected').map(({at}) => at);
 
-/** @param {string} at */
-const time = (at) => el('time', {datetime: at}, formatTime(at));
+/**
+ * @param {string} at
+ * @param {string} [knownDay]
+ */
+const time = (at, knownDay) => el('time', {datetime: at}, formatTime(at, knownDay));
 
 /** @param {Incident[]} incidents */
 export function timeline(incidents) {
@@ -28,7 +31,7 @@ export function timeline(incidents) {
       el('strong', {}, describe([incident.cause])),
       el('p', {}, summary(incident)),
       ...(lines.length > MAX_EVENTS ? [el('p', {class: 'soft'}, t('incident.more', {count: lines.length - MAX_EVENTS}))] : []),
-      ...lines.slice(-MAX_EVENTS).map((line) => el('p', {class: 'soft event'}, time(line[0].at), el('span', {}, describe(line))))));
+      ...lines.slice(-MAX_EVENTS).map((line) => el('p', {class: 'soft event'}, time(line[0].at, incident.from), el('span', {}, describe(line))))));
   }))];
 }
 
