@@ -44,17 +44,17 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                     default -> null;
                 };
         boolean isFull = ending == NodeDownReason.DISK_FULL;
-        Duration down = member.lastHeard();
+
         String remedy = (isFull ? "free some disk space on " + host + ", and start it" : "start it on " + host) + ": \""
                 + startCommand + "\"";
         if (exit == null || (member.dialFailure() == DialFailure.UNREACHABLE && !isFull)) {
             remedy += "; if it is running, open TCP port " + member.cluster().port() + " between the nodes";
         }
-        if (!isFull && (down == null || down.compareTo(SUGGEST_REMOVAL_AFTER) > 0)) {
-            remedy += "; only if it is permanently lost, run \"xmpp cluster remove " + member.name() + "\"";
-        }
+
         return new MissingMemberAdvice(
-                isFull ? ERROR : CONNECT_FAILURE, "is unreachable" + (exit == null ? "" : ": " + exit), remedy);
+                isFull ? ERROR : CONNECT_FAILURE,
+                "is unreachable" + (exit == null ? "" : ": " + exit),
+                isFull ? remedy : remedy + removal(member));
     }
 
     /** Returns what the failed connections to a member show, or null if it may just be down or behind a firewall. */
@@ -71,7 +71,8 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                         "dnsFailure",
                         "is unreachable: its name does not resolve",
                         "check the DNS record of " + host
-                                + " and this host's resolvers; in Kubernetes, check that its pod runs");
+                                + " and this host's resolvers; in Kubernetes, check that its pod runs"
+                                + removal(member));
             case UNRESPONSIVE ->
                 new MissingMemberAdvice(
                         ERROR,
@@ -111,6 +112,13 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                 ? "start it with an empty data directory, and join it again with the command that \"xmpp cluster invite\" prints"
                 : "run \"xmpp cluster status\" on " + member.cluster().host()
                         + "; if it shows this cluster with a quorum, this node was removed or predates a rotation of the CA, and must join again with an empty data directory";
+    }
+
+    private static String removal(ClusterStatus.Peer member) {
+        Duration down = member.lastHeard();
+        return down == null || down.compareTo(SUGGEST_REMOVAL_AFTER) > 0
+                ? "; only if it is permanently lost, run \"xmpp cluster remove " + member.name() + "\""
+                : "";
     }
 
     /** Returns whether it may be enough to start the member, or to open its port. */
