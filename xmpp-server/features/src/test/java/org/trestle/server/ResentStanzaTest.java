@@ -355,4 +355,17 @@ final class ResentStanzaTest extends ArchiveFixture {
 
         assertEquals(List.of(), cluster.node(0).tables.rows(OFFLINE, ""));
     }
+
+    @Test
+    void aRequestOrPresenceFromBeforeALoginIsNotResentBehindALaterStanza() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        send(continueAfter(bridge, 2), RESOURCE, "third");
+        bob.expectMessage("third");
+
+        sendOvertakenStanzas(bridge);
+        send(continueAfter(bridge, 3), RESOURCE, "fourth");
+
+        bob.expectMessage("fourth");
+        expectUnknownOutcome(bridge);
+    }
 }

@@ -19,6 +19,7 @@ import org.trestle.protocol.xml.XmlWriter;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
@@ -56,7 +57,8 @@ public final class UndeliveredStanzaPolicy {
             bounces.bounce(envelope, StanzaBouncer.TOO_LATE);
             return null;
         }
-        if (!(recipient instanceof ClientSession session && session.hasReplacedAnother())) {
+        if (!(recipient instanceof ClientSession session
+                && (session.hasReplacedAnother() || (arrival == Arrival.LATE && !copy && isDirect(envelope))))) {
             return stanza;
         }
         if (stanza instanceof Message message) {
@@ -64,6 +66,16 @@ public final class UndeliveredStanzaPolicy {
         }
         bounceOrDrop(envelope);
         return null;
+    }
+
+    /**
+     * Returns whether a stanza has come straight from its sender. That route keeps the order, so a late stanza on it is
+     * resent, and its first copy was handled before the recipient's session began.
+     */
+    private static boolean isDirect(Envelope envelope) {
+        return envelope.hops() == 0
+                ? envelope.source() instanceof Endpoint
+                : envelope.hops() == 1 && envelope.source() instanceof OtherNodeStanzaSource;
     }
 
     /** Bounces an IQ request, and drops presence, which was meant only for the ended session. */
