@@ -35,7 +35,7 @@ final class ReusedAccountNameTest {
     /** The tables whose rows are bound to one account's identity or session, and are void for a later account. */
     private static final String BOUND = """
         .page-sessions invitations invited-accounts archive-senders connector-leases room-occupants of-room.av-moderation
-        of-room.breakout of-room.host .node-invitation-creators
+        of-room.breakout of-room.host of-room.jingle .node-invitation-creators
         """;
 
     /** The tables that keep history or bans, which give no right. The manual lists them under "Delete a user". */

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -71,6 +72,9 @@ public final class Peer extends PeerInbox {
 
     public volatile boolean usesConnector;
 
+    /** What a service account announces in its bind request if it is behind a connector. */
+    public volatile @Nullable LeaseRequest leaseRequest;
+
     /** What a component announces in its handshake if it is behind a connector. */
     volatile @Nullable ConnectorHandshake connectorHandshake;
 
@@ -118,10 +122,14 @@ public final class Peer extends PeerInbox {
             throws Exception {
         Peer peer = new Peer(loop, account);
         peer.query = query;
-        BindResult.Bound bound = assertInstanceOf(BindResult.Bound.class, peer.bind(node, resource));
-        peer.jid = bound.jid();
-        peer.listener = bound.listener();
-        return peer;
+        return peer.adopt(assertInstanceOf(BindResult.Bound.class, peer.bind(node, resource)));
+    }
+
+    /** Continues as the session that a bind request has created. */
+    public Peer adopt(BindResult.Bound bound) {
+        jid = bound.jid();
+        listener = bound.listener();
+        return this;
     }
 
     public BindResult bind(TestCluster.Node node, @Nullable String resource) throws Exception {
@@ -170,7 +178,7 @@ public final class Peer extends PeerInbox {
     }
 
     /** Sends a whitespace keepalive. */
-    Peer space() {
+    public Peer space() {
         markSent();
         return this;
     }
@@ -413,6 +421,11 @@ public final class Peer extends PeerInbox {
         @Override
         public boolean isFromConnector() {
             return usesConnector;
+        }
+
+        @Override
+        public @Nullable LeaseRequest leaseRequest() {
+            return leaseRequest;
         }
 
         @Override

@@ -1,6 +1,7 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import java.nio.charset.StandardCharsets;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.json.Json;
@@ -22,6 +24,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
+import org.trestle.xmpp.stream.c2s.BindResult;
 
 /** A cluster with Jitsi Meet at {@code meet.test}. The focus is on the first node, and participants can be on any. */
 public final class Conference implements AutoCloseable {
@@ -40,6 +43,15 @@ public final class Conference implements AutoCloseable {
         this.cluster = cluster;
         setUp(cluster);
         focus = serviceAccount(0, "focus");
+    }
+
+    /** Starts with a focus that holds a lease, as it does behind a connector. */
+    public Conference(TestCluster cluster, LeaseRequest lease) throws Exception {
+        this.cluster = cluster;
+        setUp(cluster);
+        focus = new Peer(cluster.loop(), BareJid.of("focus@auth." + DOMAIN));
+        focus.leaseRequest = lease;
+        focus.adopt(assertInstanceOf(BindResult.Bound.class, focus.bind(cluster.node(0), "focus")));
     }
 
     /** Adds the row of an installation in its released format. The tests of other features thus compile without Jitsi's package. */

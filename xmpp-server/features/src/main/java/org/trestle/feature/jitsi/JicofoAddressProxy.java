@@ -1,9 +1,11 @@
 package org.trestle.feature.jitsi;
 
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -35,11 +37,17 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
     private final JitsiInstallations installations;
     private final ClusterSessionDirectory directory;
     private final StanzaRouter router;
+    private final FocusFailover failover;
 
-    JicofoAddressProxy(JitsiInstallations installations, ClusterSessionDirectory directory, StanzaRouter router) {
+    JicofoAddressProxy(
+            JitsiInstallations installations,
+            ClusterSessionDirectory directory,
+            StanzaRouter router,
+            FocusFailover failover) {
         this.installations = installations;
         this.directory = directory;
         this.router = router;
+        this.failover = failover;
     }
 
     private @Nullable JitsiInstallation installation(String domain) {
@@ -80,18 +88,22 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
     }
 
     /**
-     * Returns the full JID of Jicofo's newest session, or null if it has none. Older sessions may be dead but still
-     * bound.
+     * Builds the server's own conference request for a room. Its sender is the installation's domain, which Jicofo accepts
+     * where only accounts may start a meeting. A request in a participant's name would fail if only guests are left.
      */
-    private @Nullable Jid session(JitsiInstallation installation) {
-        List<Binding> all = directory.bindings(installation.focus().toString());
-        Binding newest = null;
-        for (Binding each : all) {
-            if (newest == null || each.index() > newest.index()) {
-                newest = each;
-            }
-        }
-        return newest == null ? null : installation.focus().withResource(newest.resource());
+    static Iq serverRequest(JitsiInstallation installation, Jid focus, BareJid room) {
+        // Jicofo reports a meeting to a statistics service unless the request opts out, as the original one may have.
+        Element noStatistics = Element.of("property", JitsiProtocolConstants.FOCUS)
+                .attribute("name", "rtcstatsEnabled")
+                .attribute("value", "false")
+                .build();
+        Element conference = Element.of("conference", JitsiProtocolConstants.FOCUS)
+                .attribute("room", room.toString())
+                .attribute("machine-uid", UUID.randomUUID().toString())
+                .child(noStatistics)
+                .build();
+        Jid sender = Jid.of(installation.alias() + "/" + installation.domain());
+        return Iq.of(Iq.Type.SET, sender, focus, UUID.randomUUID().toString(), conference);
     }
 
     private static boolean isConference(Stanza stanza) {
@@ -103,9 +115,9 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
 
     private void forwardToFocus(
             JitsiInstallation installation, Stanza stanza, Jid from, @Nullable StanzaSource source) {
-        Jid focus = session(installation);
+        Binding focus = installation.focusSession(directory);
         boolean conference = isConference(stanza);
-        if (focus == null) {
+        if (focus == null || (conference && failover.isSuccessorStarting(installation))) {
             if (conference) {
                 router.route(notReady(installation, (Iq) stanza), null);
             } else {
@@ -120,7 +132,7 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
                     StanzaError.of(Condition.JID_MALFORMED, "your JID is too long to be forwarded to the focus"));
             return;
         }
-        Stanza packed = stanza.withFrom(alias).withTo(focus);
+        Stanza packed = stanza.withFrom(alias).withTo(installation.focus().withResource(focus.resource()));
         router.route(conference ? withId((Iq) packed, REQUEST_ID_PREFIX + ((Iq) packed).id()) : packed, source);
     }
 

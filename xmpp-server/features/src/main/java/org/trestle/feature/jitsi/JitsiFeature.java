@@ -72,8 +72,13 @@ public final class JitsiFeature implements Feature {
                         rooms,
                         context.services().cluster().directory()));
         JitsiServiceDispatcher dispatcher = new JitsiServiceDispatcher(meetings, services, context.router());
-        context.untilClosed(
-                installations.follow(() -> byDomain = rules(installations, tables, rooms, tokens, dispatcher)));
+        FocusFailover failover = new FocusFailover(context, rooms, installations);
+        context.untilClosed(failover::close);
+        List<RoomRules> inMeetings =
+                new ArrayList<>(List.of(failover, new JingleSessionTracker(context.services(), rooms)));
+        services.forEach(each -> inMeetings.add(each.inMeetings()));
+        context.untilClosed(installations.follow(
+                () -> byDomain = rules(installations, tables, rooms, tokens, inMeetings, dispatcher)));
         context.markEssential(account -> installations.all().stream().anyMatch(each -> each.isServiceAccount(account)));
         context.reserveDomains(domain -> installations.all().stream()
                 .anyMatch(each -> each.hasServiceAccounts(domain)
@@ -86,7 +91,7 @@ public final class JitsiFeature implements Feature {
                 "focus",
                 AccessRule.LOCAL.costing(RequestCost.MEMORY),
                 new JicofoAddressProxy(
-                        installations, context.services().cluster().directory(), context.router()));
+                        installations, context.services().cluster().directory(), context.router(), failover));
         context.serve("jitsi", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), dispatcher);
         context.beforeBindResult(newcomer -> installations.at(newcomer.domain()) == null
                 ? List.of()
@@ -130,6 +135,7 @@ public final class JitsiFeature implements Feature {
             Tables tables,
             Rooms rooms,
             TokenAccessPolicy access,
+            List<RoomRules> inMeetings,
             JitsiServiceDispatcher dispatcher) {
         Map<String, RoomRules> all = new HashMap<>();
         for (JitsiInstallation installation : installations.all()) {
@@ -140,7 +146,7 @@ public final class JitsiFeature implements Feature {
                     access,
                     rooms);
             List<RoomRules> more = new ArrayList<>(List.of(tokens));
-            services.forEach(each -> more.add(each.inMeetings()));
+            more.addAll(inMeetings);
             all.put(installation.rooms(), new MeetingRules(installation, tables, rooms, more, installation::isFocus));
             all.put(installation.breweries(), new BreweryRules(installation));
             for (JitsiService each : services) {
@@ -152,7 +158,7 @@ public final class JitsiFeature implements Feature {
                                     installation,
                                     tables,
                                     rooms,
-                                    serviceRoomRules(each, own, tokens, dispatcher),
+                                    serviceRoomRules(each, own, tokens, inMeetings, dispatcher),
                                     user -> !each.hasMeetings() || installation.isFocus(user)));
                 }
             }
@@ -165,7 +171,11 @@ public final class JitsiFeature implements Feature {
      * affiliation in these rooms comes from the main meeting room, not from the user's token.
      */
     private List<RoomRules> serviceRoomRules(
-            JitsiService service, RoomRules own, RoomRules tokens, JitsiServiceDispatcher dispatcher) {
+            JitsiService service,
+            RoomRules own,
+            RoomRules tokens,
+            List<RoomRules> inMeetings,
+            JitsiServiceDispatcher dispatcher) {
         RoomRules common = new RoomRules() {
             @Override
             public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
@@ -185,7 +195,7 @@ public final class JitsiFeature implements Feature {
         };
         List<RoomRules> all = new ArrayList<>(List.of(common, own));
         if (service.hasMeetings()) {
-            services.forEach(each -> all.add(each.inMeetings()));
+            all.addAll(inMeetings);
         }
         return all;
     }

@@ -1,7 +1,10 @@
 package org.trestle.feature.jitsi;
 
+import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -46,6 +49,14 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
     /** Returns the account of Jicofo. */
     public BareJid focus() {
         return BareJid.of("focus@" + serviceAccountDomain());
+    }
+
+    /** Returns Jicofo's newest session, or null if it has none. Older sessions may be dead but still bound. */
+    @Nullable
+    Binding focusSession(ClusterSessionDirectory directory) {
+        return directory.bindings(focus().toString()).stream()
+                .max(Comparator.comparingLong(Binding::index))
+                .orElse(null);
     }
 
     /** Returns the address at which clients reach Jicofo, independent of its session. */

@@ -1,6 +1,8 @@
 package org.trestle.feature.jitsi;
 
+import org.jspecify.annotations.Nullable;
 import org.trestle.feature.muc.model.Occupant;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
@@ -26,7 +28,16 @@ public final class JitsiProtocolConstants {
     /** The namespace of the element that carries a participant's display name (XEP-0172). */
     public static final String NICK = "http://jabber.org/protocol/nick";
 
+    /** The namespace of media sessions (XEP-0166). */
+    static final String JINGLE = "urn:xmpp:jingle:1";
+
     private JitsiProtocolConstants() {}
+
+    /** Returns the Jingle session ID if the request is the focus's offer of a media session, and otherwise null. */
+    public static @Nullable String offeredSession(Occupant sender, Iq request) {
+        Element jingle = sender.nick().equals(FOCUS_NICK) ? request.child("jingle", JINGLE) : null;
+        return jingle != null && "session-initiate".equals(jingle.attribute("action")) ? jingle.attribute("sid") : null;
+    }
 
     /** Returns an occupant's display name, or an empty string if its presence has none. */
     public static String displayName(Occupant occupant) {

@@ -128,6 +128,16 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
+    public boolean holdForSuccessor(Occupant occupant) {
+        return serviceRules.stream().anyMatch(each -> each.holdForSuccessor(occupant));
+    }
+
+    @Override
+    public List<Stanza> beforeRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
+        return all(each -> each.beforeRequest(room, sender, receiver, request));
+    }
+
+    @Override
     public @Nullable Affiliation affiliation(BareJid room, Jid user) {
         return first(each -> each.affiliation(room, user));
     }

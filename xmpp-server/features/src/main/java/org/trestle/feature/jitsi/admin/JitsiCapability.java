@@ -46,6 +46,7 @@ public final class JitsiCapability {
             .table("of-room.av-moderation", LIVE_STATE)
             .table("of-room.breakout", LIVE_STATE)
             .table("of-room.files", LIVE_STATE)
+            .table("of-room.jingle", LIVE_STATE)
             .table("of-room.metadata", LIVE_STATE)
             .table("of-room.polls", LIVE_STATE)
             .table("of-room.speaker-stats", LIVE_STATE)

@@ -17,10 +17,15 @@ import org.trestle.feature.jitsi.metadata.RoomMetadataService;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.Role;
 import org.trestle.feature.muc.model.RoomListener;
+import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.json.Json;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
 
 /**
  * Stores the audio and video moderation state of meetings, and notifies the affected participants. While a media type
@@ -68,6 +73,39 @@ public final class AvModerationService implements JitsiService {
                 }
             }
         });
+    }
+
+    @Override
+    public RoomRules inMeetings() {
+        return new RoomRules() {
+            @Override
+            public List<Stanza> beforeRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
+                return data().bytes(room) == 0 || JitsiProtocolConstants.offeredSession(sender, request) == null
+                        ? List.of()
+                        : unmuteRequests(room, sender, receiver);
+            }
+        };
+    }
+
+    /**
+     * Builds the requests that keep a participant's approvals in effect in a new media session, as after a failover. Jicofo
+     * lets the bridge drop the media of a new session until the client asks, which a client that is already unmuted never does.
+     */
+    private List<Stanza> unmuteRequests(BareJid room, Occupant focus, Occupant participant) {
+        Map<String, @Nullable Object> all = data().get(room);
+        Jid occupant = room.withResource(participant.nick());
+        List<Stanza> requests = new ArrayList<>();
+        for (String media : MediaModeration.MEDIA) {
+            MediaModeration moderation = MediaModeration.of(all, media);
+            if (moderation.enabled() && moderation.whitelist().contains(occupant.toString())) {
+                Element unmute = Element.of("mute", JitsiProtocolConstants.NAMESPACE + "/" + media)
+                        .attribute("jid", occupant.toString())
+                        .text("false")
+                        .build();
+                requests.add(Iq.of(Iq.Type.SET, occupant, focus.jid(), "unmute:" + media, unmute));
+            }
+        }
+        return requests;
     }
 
     private JitsiServiceContext meetings() {

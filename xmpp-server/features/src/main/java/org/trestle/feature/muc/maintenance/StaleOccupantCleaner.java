@@ -236,7 +236,12 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
     }
 
     private void remove(LiveRoom live, String session) {
-        remove(live, session, List.of(), now -> true);
+        Occupant occupant = live.occupantOf(session);
+        if (occupant != null && store.rules(live).holdForSuccessor(occupant)) {
+            retryScan();
+        } else {
+            remove(live, session, List.of(), now -> true);
+        }
     }
 
     /** @param isDue tests for each attempt whether the reason for the removal still applies */

@@ -73,6 +73,14 @@ public interface RoomRules {
         return false;
     }
 
+    /**
+     * Called when an occupant's session goes offline without having left the room. If the result is true, the occupant stays
+     * so that another session can replace it unnoticed. The call is then repeated every few seconds from the session's end.
+     */
+    default boolean holdForSuccessor(Occupant occupant) {
+        return false;
+    }
+
     /** Returns the affiliation that the user gets on joining, or null to keep the stored affiliation. */
     default @Nullable Affiliation affiliation(BareJid room, Jid user) {
         return null;
@@ -107,6 +115,11 @@ public interface RoomRules {
     /** Returns the error if the occupant may not send this request to another occupant, and otherwise null. */
     default @Nullable StanzaError checkRequest(BareJid room, Occupant user, Iq request) {
         return null;
+    }
+
+    /** Called when a request is forwarded between occupants. Returns the stanzas that the server sends ahead of it. */
+    default List<Stanza> beforeRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
+        return List.of();
     }
 
     /** Returns an occupant's groupchat message with the elements that the server adds. */

@@ -204,6 +204,9 @@ final class RoomIqHandler {
         }
         Iq passed = withoutReporter(iq).withFrom(live.occupantJid(own.nick())).withTo(receiver.jid());
         if (iq.isRequest()) {
+            store.rules(live)
+                    .beforeRequest(live.address(), own, receiver, iq)
+                    .forEach(each -> router.route(each, null));
             RoomException.ifPresent(router.routeOnBehalfOf(own.jid(), marked(passed, own), sender));
         } else {
             router.route(toRequester(passed, live.sessions(receiver.nick())), sender);

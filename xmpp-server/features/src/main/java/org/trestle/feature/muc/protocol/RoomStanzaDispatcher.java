@@ -226,10 +226,25 @@ public final class RoomStanzaDispatcher {
             } else {
                 available(presence, as, sender);
             }
-        } else if (presence.type() == Presence.Type.UNAVAILABLE || presence.type() == Presence.Type.ERROR) {
+        } else if (presence.isError() || (presence.type() == Presence.Type.UNAVAILABLE && !isHeld(to, sender))) {
             byte[] content = presence.isError() ? new byte[0] : MucElements.sanitizedContent(presence);
             leave(presence, to, sender, content, presence.isError() ? List.of(307, 333) : List.of());
         }
+    }
+
+    /**
+     * Returns whether the sender of unavailable presence stays in the room for a successor. That applies only to the copy of a
+     * broadcast, during which the session still lists its directed presence (RFC 6121 4.6.3).
+     */
+    private boolean isHeld(Jid to, ConnectedPeer sender) {
+        if (!(to instanceof FullJid address
+                && sender instanceof UserSession session
+                && session.presenceState().hasDirectedPresenceTo(to))) {
+            return false;
+        }
+        LiveRoom live = store.at(address.bareJid());
+        Occupant occupant = live.occupantOf(sender.sessionId());
+        return occupant != null && store.rules(live).holdForSuccessor(occupant);
     }
 
     /**
