@@ -101,6 +101,28 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
+    void aFormerStandbyDoesNotRerouteWhatTheClientHasAcknowledgedAfterItsMove() throws Exception {
+        String id = enabled(bob);
+        sendDirectly(alice, "read");
+        bob.expectMessage("read");
+        TestCluster.Node next = cluster.node(0);
+        TestCluster.Node standby = cluster.addNode();
+        next.standbyAcksBlocked = true; // The node records its next standby only after the move.
+        await(cluster.node(2).standbys.setAcceptsReplicas(false));
+        await(cluster.node(1).standbys.setAcceptsReplicas(false));
+        resumed(bob, 0, id, 1, 0);
+        await(next.standbys.confirmStandby(next.standbys.majority().get(0)));
+        assertEquals(standby.id, next.standbys.standbyOf(next.id));
+
+        loseNode(3);
+        loseNode(0);
+        cluster.settleAll();
+
+        assertEquals(List.of(), cluster.node(2).directory.bindings(BOB));
+        assertEquals(List.of(), cluster.node(2).tables.rows(OFFLINE, ""));
+    }
+
+    @Test
     void aSnapshotThatOvertakesItsMoveCanStillBeHandedOver() throws Exception {
         String id = enabled(bob);
         cluster.addNode();

@@ -98,10 +98,10 @@ final class ExpectedReplicas {
         return expectation != null && expectation.isSpare;
     }
 
-    /** Returns whether the node has recorded no other standby since, to which the snapshot could have gone. */
-    boolean hasSameStandby(String session, @Nullable NodeId standby) {
+    /** Returns whether a restored session's snapshot would have come here, given its node's present standby on record. */
+    boolean wouldHaveSnapshot(String session, @Nullable NodeId standby) {
         Expectation expectation = expectations.get(session);
-        return expectation != null && Objects.equals(expectation.standby, standby);
+        return expectation != null && !expectation.isSpare && Objects.equals(expectation.standby, standby);
     }
 
     boolean contains(String session) {

@@ -509,15 +509,15 @@ final class ReplicaStore implements SessionReplicas {
      */
     void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         // A node without a standby was lost while the session moved to it, so the replica from before is the last copy.
-        SessionMove unfinished =
-                cause == ClusterSessionDirectory.Cause.NODE_LOST && !expected.isSpare(binding.session())
-                        ? expected.moveTo(binding.session(), binding.node())
-                        : null;
+        SessionMove unfinished = cause == ClusterSessionDirectory.Cause.NODE_LOST
+                        && expected.wouldHaveSnapshot(
+                                binding.session(), cluster.standbys().standbyOf(binding.node()))
+                ? expected.moveTo(binding.session(), binding.node())
+                : null;
         boolean isLostInMove = departures.remove(binding.session()) != null && unfinished != null;
         if (unfinished != null
                 && unfinished.standby() == null
-                && unfinished.from().equals(cluster.self())
-                && expected.hasSameStandby(binding.session(), cluster.standbys().standbyOf(binding.node()))) {
+                && unfinished.from().equals(cluster.self())) {
             // No other node had a replica, so the last copy is the state that this node has handed over.
             handovers
                     .fetch(unfinished.id())
