@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.bridge.link.ScriptedNodes.Socket;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.NodeList;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -118,6 +119,37 @@ final class ComponentLinkTest {
         assertFalse(b.closed);
         nodes.pass(250, b, c);
         assertTrue(ids(c).contains("one"));
+    }
+
+    @Test
+    void aSilentConnectionToTheOnlyRunningNodeIsReplacedWithinFourSeconds() {
+        connect();
+        b.link.closed("reset", false);
+        nodes.pass(3250);
+        assertTrue(a.aborted);
+        nodes.sockets.stream()
+                .filter(each -> !each.closed)
+                .toList()
+                .forEach(each -> each.link.closed("refused", false));
+        nodes.pass(500);
+        assertFalse(accept("a").closed);
+    }
+
+    @Test
+    void aStandbyWaitsWithoutLimitAndIsToldWhenItLosesTheLease() {
+        link = new ComponentLink(nodes.environment(Duration.ofSeconds(5)), BRIDGE, "secret", false, nodes);
+        link.start();
+        a = accept("a", ConnectorProtocol.STANDBY.toString());
+        for (int tick = 0; tick < 40; tick++) {
+            nodes.pass(250);
+            assertTrue(a.take().startsWith("<handshake"));
+            a.send(ConnectorProtocol.STANDBY.toString());
+        }
+        assertTrue(link.status().isStandby());
+        a.send("<handshake connector='1' lease='1'/>");
+        assertFalse(link.status().isStandby());
+        a.send(ScriptedNodes.streamError("conflict"));
+        assertEquals(List.of("failed: reset"), nodes.events);
     }
 
     @Test

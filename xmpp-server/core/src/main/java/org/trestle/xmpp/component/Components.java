@@ -1,6 +1,7 @@
 package org.trestle.xmpp.component;
 
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -314,6 +315,13 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     }
 
     private void revoked(String name) {
+        for (String parent : names.domains().all()) {
+            String domain = name + "." + parent;
+            Lease.Holder holder = leases.of(domain).holder();
+            if (holder != null) {
+                context.timers().after(Duration.ZERO, () -> leases.release(domain, holder.session()));
+            }
+        }
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ComponentConnection connection
                     && connection.name().equals(name)) {
