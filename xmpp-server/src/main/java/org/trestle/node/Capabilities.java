@@ -53,6 +53,7 @@ import org.trestle.feature.upload.UploadCapability;
 import org.trestle.migration.MigrationCommands;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.schedule.BackupScheduleCapability;
+import org.trestle.operations.bridges.BridgeInstanceCommands;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.clock.ClockCommands;
@@ -128,6 +129,13 @@ public final class Capabilities {
                     CallBridgeCommands::definitions,
                     (node, core) -> new CallBridgeCommands(node.cluster(), node.callBridges(), node.settings())),
             settings(XmppSections::all),
+            subsystem(
+                    BridgeInstanceCommands::definitions,
+                    (node, core) -> new BridgeInstanceCommands(
+                            node.cluster(),
+                            node.callBridges(),
+                            node.timers(),
+                            core.monitoring.timeline::bridgeFailovers)),
             capability(GatewayCapability.DECLARATION, (node, core) -> GatewayCapability.install(node)),
             subsystem(
                     ClusterCommands::definitions,

@@ -188,6 +188,7 @@ final class DialoguesTest {
                         TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.NO_QUORUM, FakeNode.SECOND, true);
             case "this node alone in the east" -> TestClusterStatuses.label(node, "east", "west", "west");
             case "cb1 connected to this node" -> node.connected("cb1.example.com");
+            case "cb1 has two instances" -> new FakeBridgeInstances(node.cluster(), new FrozenTimers()).start();
             case "focus and a bridge" -> node.conference("meet.example.com");
             case "a public key in token.pem, its private one in token.key" -> {
                 KeyPair keys = keys();

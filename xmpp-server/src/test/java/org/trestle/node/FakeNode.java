@@ -89,6 +89,7 @@ import org.trestle.net.ServerTls;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
+import org.trestle.operations.bridges.BridgeInstanceCommands;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.acme.FakeAcme;
 import org.trestle.operations.certificates.usage.FakeCertificateUses;
@@ -480,6 +481,11 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new ActivityCommands(watch, accounts));
         fakes.add(new JournalCommands(FakeJournal.of(data, cluster(), new FrozenTimers()), Duration.ofSeconds(2)));
         fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
+        fakes.add(new BridgeInstanceCommands(
+                cluster(),
+                callBridges,
+                new FrozenTimers(),
+                FakeJournal.of(data, cluster(), new FrozenTimers())::bridgeFailovers));
         fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this, null));
         fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));
         fakes.addCommands(

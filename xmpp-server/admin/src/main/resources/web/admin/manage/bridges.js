@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {commandLine, copyableText, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatList, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
+import {instanceList} from './bridge-instances.js';
 import {addGateway, convertToGateway, gatewayList} from './gateways.js';
 import {outcomeBadge, overallResult} from './probe-result.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
@@ -54,7 +55,7 @@ export function show(view) {
 
   showPage(view, {title: t('nav.bridges'), lead: t('bridges.lead'),
     actions: forAdmins(button(t('gateway.add'), () => addGateway().then(gateways.refresh)), button(t('bridge.add'), () => add().then(list.refresh), 'main'))},
-  card('', list.element), card(t('gateways'), gateways.element));
+  card('', list.element), card(t('gateways'), gateways.element), card(t('instances'), instanceList(view.signal).element));
 }
 
 /** @param {import('./ui/paged-list.js').PageRequest} request */

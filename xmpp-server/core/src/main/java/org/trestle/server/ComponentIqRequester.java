@@ -8,16 +8,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.trestle.base.time.Timers;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 
 /**
- * Sends the server's own IQ requests to components and matches the responses. A response arrives at the node to which
- * the component is connected, so only local components can be queried. Thread-safe.
+ * Sends the server's own IQ requests to components and service accounts, and matches the responses. A response arrives at the
+ * node to which the peer is connected, so only local peers can be queried. Thread-safe.
  */
 final class ComponentIqRequester {
     /** The prefix of the IQ IDs of the requests that the server sends to components. */
@@ -28,6 +32,8 @@ final class ComponentIqRequester {
 
     /** The maximum number of outstanding requests. */
     static final int MAX_PENDING_REQUESTS = 1000;
+
+    private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private record PendingRequest(Jid queried, CompletableFuture<Iq> answer) {}
 
@@ -46,6 +52,21 @@ final class ComponentIqRequester {
      * outstanding.
      */
     CompletionStage<Iq> ask(DomainJid component, Element content) {
+        return send(component, Iq.Type.SET, content, request -> router.route(request, null));
+    }
+
+    /** Pings a peer (XEP-0199). The request bypasses the router, whose errors would look like the peer's answers. */
+    CompletionStage<Iq> ping(Endpoint peer) {
+        return send(peer.address(), Iq.Type.GET, PING, request -> peer.onLoop(() -> peer.deliver(request, null)));
+    }
+
+    static boolean isOwnRequest(Stanza stanza) {
+        return stanza instanceof Iq iq
+                && iq.from() instanceof DomainJid
+                && iq.id().startsWith(PREFIX + "-");
+    }
+
+    private CompletionStage<Iq> send(Jid peer, Iq.Type type, Element content, Consumer<Iq> sender) {
         if (pending.size() >= MAX_PENDING_REQUESTS) {
             return CompletableFuture.failedFuture(
                     new IllegalStateException(MAX_PENDING_REQUESTS + " requests to components are already pending"));
@@ -53,15 +74,15 @@ final class ComponentIqRequester {
         byte[] bytes = new byte[12];
         random.nextBytes(bytes);
         String id = PREFIX + "-" + HexFormat.of().formatHex(bytes);
-        String domain = component.domain();
-        DomainJid server = DomainJid.of(domain.substring(domain.indexOf('.') + 1));
+        String domain = peer.domain();
+        DomainJid server = DomainJid.of(peer instanceof FullJid ? domain : domain.substring(domain.indexOf('.') + 1));
         CompletableFuture<Iq> answer = new CompletableFuture<>();
-        pending.put(id, new PendingRequest(component, answer));
+        pending.put(id, new PendingRequest(peer, answer));
         Timers.Timer timeout = timers.after(
                 RESPONSE_TIMEOUT,
-                () -> answer.completeExceptionally(new TimeoutException(
-                        component + " did not answer within " + RESPONSE_TIMEOUT.toSeconds() + " s")));
-        router.route(Iq.of(Iq.Type.SET, server, component, id, content), null);
+                () -> answer.completeExceptionally(
+                        new TimeoutException(peer + " did not answer within " + RESPONSE_TIMEOUT.toSeconds() + " s")));
+        sender.accept(Iq.of(type, server, peer, id, content));
         return answer.whenComplete((done, failed) -> {
             pending.remove(id);
             timeout.cancel();

@@ -25,6 +25,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.store.Store;
+import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.component.LeaseMonitor;
@@ -209,7 +210,12 @@ final class RoutingAndSessionWiring {
         router.receiveFrames(replicator::receive);
         requests = new ComponentIqRequester(router, timers);
         features.iqResponses(
-                ComponentIqRequester.PREFIX, AccessRule.COMPONENTS.costing(RequestCost.MEMORY), requests::onResponse);
+                ComponentIqRequester.PREFIX, AccessRule.REGISTERED.costing(RequestCost.MEMORY), requests::onResponse);
+        cluster.rpc()
+                .register(
+                        BridgeMeasurement.SUBJECT,
+                        new BridgeMeasurementHandler(directory, endpoints, router.componentDelivery(), requests, timers)
+                                ::answer);
         context = new EndpointContext(
                 cluster::self,
                 router,

@@ -135,8 +135,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         if (ConnectorLeases.isComponent(address)) {
             return connectionsOf(address, session).findAny().isPresent() ? Contact.CONNECTED : Contact.DISCONNECTED;
         }
-        int slash = address.indexOf('/');
-        Binding binding = cluster.directory().binding(address.substring(0, slash), address.substring(slash + 1));
+        Binding binding = leases.bindingOf(address);
         if (binding == null || !binding.session().equals(session)) {
             return Contact.UNBOUND;
         }

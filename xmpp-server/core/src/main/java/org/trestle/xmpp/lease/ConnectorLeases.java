@@ -13,6 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
@@ -81,6 +82,14 @@ public final class ConnectorLeases {
     /** Returns the lease, which is vacant if no connector has asked for it. */
     public Lease of(String address) {
         return Lease.of(cluster.tables().get(TABLE, address));
+    }
+
+    /** Returns the session that has a service account's address, with or without the lease. Returns null for a component. */
+    public @Nullable Binding bindingOf(String address) {
+        int slash = address.indexOf('/');
+        return slash < 0
+                ? null
+                : cluster.directory().binding(address.substring(0, slash), address.substring(slash + 1));
     }
 
     /** Returns the leases in the order of their addresses. */

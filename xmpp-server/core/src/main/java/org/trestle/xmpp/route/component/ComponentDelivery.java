@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.component;
 
+import java.util.concurrent.CompletionStage;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /** The interface through which component connections report the outcome of deliveries to the router. */
@@ -21,4 +22,7 @@ public interface ComponentDelivery {
      * its socket. Its unconfirmed stanzas then go to the next connection. Runs on the connection's event loop.
      */
     void componentConnectionClosed(String connection);
+
+    /** Counts the stanzas from this node's senders that a component has not confirmed. Thread-safe. */
+    CompletionStage<Long> backlog(String domain);
 }

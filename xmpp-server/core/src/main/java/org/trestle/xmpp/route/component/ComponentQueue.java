@@ -243,6 +243,11 @@ final class ComponentQueue {
         return false;
     }
 
+    long size() {
+        removeConfirmed();
+        return (long) unconfirmed.size() + unsent.size();
+    }
+
     /** Applies the timeouts, and returns whether the queue is empty and can be discarded. Called about once a second. */
     boolean tick() {
         removeConfirmed();

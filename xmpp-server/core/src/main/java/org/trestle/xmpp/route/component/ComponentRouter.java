@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -100,6 +101,18 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             }
         }
         return null;
+    }
+
+    @Override
+    public CompletionStage<Long> backlog(String domain) {
+        return queues.entrySet().stream()
+                .map(ofLoop -> CompletableFuture.supplyAsync(
+                        () -> {
+                            ComponentQueue queue = ofLoop.getValue().get(domain);
+                            return queue == null ? 0L : queue.size();
+                        },
+                        ofLoop.getKey()))
+                .reduce(CompletableFuture.completedFuture(0L), (one, other) -> one.thenCombine(other, Long::sum));
     }
 
     private void advanceQueues() {

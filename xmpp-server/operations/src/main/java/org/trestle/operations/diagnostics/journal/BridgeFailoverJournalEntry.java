@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param to the new node, or null if the call bridge has no connection left
  * @param outage how long the call bridge had no connection
  */
-record BridgeFailoverJournalEntry(
+public record BridgeFailoverJournalEntry(
         String jid,
         String change,
         Instant at,

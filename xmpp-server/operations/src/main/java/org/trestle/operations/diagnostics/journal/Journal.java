@@ -211,6 +211,14 @@ public final class Journal implements AutoCloseable {
         });
     }
 
+    /** Returns the components' changes of node that this node knows of. */
+    public List<BridgeFailoverJournalEntry> bridgeFailovers() {
+        return store.all().stream()
+                .filter(BridgeFailoverJournalEntry.class::isInstance)
+                .map(BridgeFailoverJournalEntry.class::cast)
+                .toList();
+    }
+
     /** Blocks until the journal is on disk. */
     @Override
     public void close() {

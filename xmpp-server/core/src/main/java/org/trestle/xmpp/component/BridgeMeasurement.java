@@ -1,0 +1,47 @@
+package org.trestle.xmpp.component;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
+
+/**
+ * What one node, or the whole cluster, has measured for a component or a service account's session.
+ *
+ * @param backlog the number of stanzas for it that it has not confirmed
+ * @param responseMillis how long its program took to answer a ping; null if it has not answered
+ * @param host the IP address of its receiving connection, or null
+ */
+public record BridgeMeasurement(
+        long backlog,
+        @Nullable Long responseMillis,
+        @Nullable String host) {
+    /** The subject of the RPC, whose request is the address. */
+    public static final String SUBJECT = "bridge-measurement";
+
+    public static final BridgeMeasurement NONE = new BridgeMeasurement(0, null, null);
+
+    private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
+
+    public BridgeMeasurement plus(BridgeMeasurement other) {
+        return new BridgeMeasurement(
+                backlog + other.backlog,
+                responseMillis == null ? other.responseMillis : responseMillis,
+                host == null ? other.host : host);
+    }
+
+    public byte[] encode() {
+        return ENCODING.write(out -> {
+            out.writeLong(backlog);
+            out.writeLong(responseMillis == null ? -1 : responseMillis);
+            out.writeUTF(host == null ? "" : host);
+        });
+    }
+
+    public static BridgeMeasurement decode(byte[] bytes) {
+        return ENCODING.read(bytes, in -> {
+            long backlog = in.readLong();
+            long millis = in.readLong();
+            String host = in.readUTF();
+            return new BridgeMeasurement(backlog, millis < 0 ? null : millis, host.isEmpty() ? null : host);
+        });
+    }
+}

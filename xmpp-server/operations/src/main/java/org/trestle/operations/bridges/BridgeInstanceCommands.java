@@ -1,0 +1,296 @@
+package org.trestle.operations.bridges;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.operations.diagnostics.journal.BridgeFailoverJournalEntry;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
+
+/** The commands {@code xmpp callbridge status} and {@code xmpp callbridge switch}. */
+public final class BridgeInstanceCommands implements Subsystem {
+    private static final int MAX_FAILOVERS = 5;
+
+    /** This exceeds the time for which a standby that has gone keeps its reservation. */
+    private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(15);
+
+    private final Cluster cluster;
+    private final CallBridges callBridges;
+    private final ClusterWideSettingsStore settings;
+    private final ConnectorLeases leases;
+    private final Supplier<List<BridgeFailoverJournalEntry>> journal;
+
+    public BridgeInstanceCommands(
+            Cluster cluster,
+            CallBridges callBridges,
+            Timers timers,
+            Supplier<List<BridgeFailoverJournalEntry>> journal) {
+        this.cluster = cluster;
+        this.callBridges = callBridges;
+        this.settings = new ClusterWideSettingsStore(cluster.tables());
+        this.leases = new ConnectorLeases(cluster, timers);
+        this.journal = journal;
+    }
+
+    @Override
+    public String name() {
+        return "instances of call bridges";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<BridgeInstanceCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "xmpp callbridge status",
+                        "[<name>]",
+                        "shows the instances, hosts, backlog, response time and last failovers of call bridges, gateways and service accounts",
+                        BridgeStatus.LIST,
+                        BridgeInstanceCommands::status),
+                CommandDefinition.change(
+                        "xmpp callbridge switch",
+                        "<name> [--to INSTANCE]",
+                        "makes a standby instance active, and ends the session of the active one",
+                        BridgeInstanceCommands::switchOver));
+    }
+
+    /** Returns the addresses in use, and for each unused component its address in the primary domain. */
+    private List<String> addresses() {
+        Set<String> leased = leases.all().keySet();
+        List<String> addresses = new ArrayList<>();
+        for (String name : callBridges.componentNames()) {
+            List<String> used = settings.domainNames().stream()
+                    .map(domain -> name + "." + domain)
+                    .filter(each -> leased.contains(each) || cluster.directory().active(each) != null)
+                    .toList();
+            addresses.addAll(
+                    used.isEmpty() ? List.of(settings.domain() == null ? name : name + "." + settings.domain()) : used);
+        }
+        leased.stream().filter(each -> !ConnectorLeases.isComponent(each)).forEach(addresses::add);
+        return addresses;
+    }
+
+    /** @param name an address, a component's name, or a service account with or without its domain */
+    private List<String> addressesOf(String name) throws ConsoleException {
+        Pattern pattern = Pattern.compile(Pattern.quote(name) + "([.@/].*)?", Pattern.CASE_INSENSITIVE);
+        List<String> all = addresses();
+        List<String> found = all.contains(name)
+                ? List.of(name)
+                : all.stream().filter(pattern.asMatchPredicate()).toList();
+        if (found.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    name
+                            + " is no call bridge, gateway, or service account behind a connector; \"xmpp callbridge status\" lists them");
+        }
+        return found;
+    }
+
+    private List<BridgeStatus> status(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.await(cluster, request);
+        List<String> addresses = request.arguments().isEmpty() ? addresses() : addressesOf(request.argument(0));
+        Set<String> silentNodes = new ConcurrentSkipListSet<>();
+        List<CompletionStage<BridgeMeasurement>> measurements =
+                addresses.stream().map(each -> measure(each, silentNodes)).toList();
+        List<BridgeStatus> all = new ArrayList<>();
+        for (int i = 0; i < addresses.size(); i++) {
+            String address = addresses.get(i);
+            BridgeMeasurement measured = Await.done(measurements.get(i), Await.CHANGE_TIMEOUT);
+            Lease lease = leases.of(address);
+            all.add(new BridgeStatus(
+                    address, instances(address, lease, measured), nodes(address), measured, failovers(address, lease)));
+        }
+        if (!silentNodes.isEmpty()) {
+            request.progress("the backlogs and response times omit " + String.join(", ", silentNodes)
+                    + ", which did not answer");
+        }
+        return all;
+    }
+
+    private CompletionStage<BridgeMeasurement> measure(String address, Set<String> silentNodes) {
+        return cluster.status().servers().stream()
+                .filter(ClusterStatus.Peer::up)
+                .map(peer -> cluster.rpc()
+                        .call(peer.id(), BridgeMeasurement.SUBJECT, address.getBytes(UTF_8))
+                        .thenApply(BridgeMeasurement::decode)
+                        .exceptionally(failed -> {
+                            silentNodes.add(peer.name());
+                            return BridgeMeasurement.NONE;
+                        }))
+                .reduce(
+                        CompletableFuture.completedFuture(BridgeMeasurement.NONE),
+                        (one, other) -> one.thenCombine(other, BridgeMeasurement::plus));
+    }
+
+    private List<BridgeStatus.Instance> instances(String address, Lease lease, BridgeMeasurement measured) {
+        List<BridgeStatus.Instance> all = new ArrayList<>();
+        if (measured.host() != null && !holderReceives(address, lease)) {
+            all.add(new BridgeStatus.Instance(null, measured.host(), "active", null));
+        }
+        Lease.Holder holder = lease.holder();
+        if (holder != null) {
+            boolean isUnreachable = holder.isOverdue() || nodes(address).isEmpty();
+            all.add(new BridgeStatus.Instance(
+                    holder.instance().name(),
+                    holder.instance().host(),
+                    isUnreachable ? "unreachable" : "active",
+                    isUnreachable ? null : holder.since().truncatedTo(ChronoUnit.SECONDS)));
+        }
+        lease.standbyInstances()
+                .forEach(each -> all.add(new BridgeStatus.Instance(each.name(), each.host(), "standby", null)));
+        return all;
+    }
+
+    private boolean holderReceives(String address, Lease lease) {
+        Binding binding = leases.bindingOf(address);
+        ComponentConnectionEntry active = cluster.directory().active(address);
+        return binding != null
+                ? lease.isHeldBy(binding.session())
+                : active != null && lease.isHeldBy(ConnectorSessions.sessionOf(address, active.connection()));
+    }
+
+    private List<String> nodes(String address) {
+        Binding binding = leases.bindingOf(address);
+        Stream<NodeId> nodes = binding != null && !binding.waiting()
+                ? Stream.of(binding.node())
+                : cluster.directory().attachments(address).stream().map(ComponentConnectionEntry::node);
+        Map<NodeId, String> names = new HashMap<>();
+        cluster.status().peers().forEach(peer -> names.put(peer.id(), peer.name()));
+        return nodes.map(id -> names.getOrDefault(id, id.value())).toList();
+    }
+
+    private List<BridgeStatus.Failover> failovers(String address, Lease lease) {
+        List<BridgeStatus.Failover> all = new ArrayList<>();
+        String next = lease.holder() == null ? null : lease.holder().instance().name();
+        for (Lease.Ending ending : lease.history()) {
+            all.add(new BridgeStatus.Failover(
+                    ending.time().truncatedTo(ChronoUnit.SECONDS),
+                    ending.cause().name().toLowerCase(Locale.ROOT),
+                    ending.instance().name(),
+                    next));
+            next = ending.instance().name();
+        }
+        journal.get().stream()
+                .filter(each -> each.jid().equals(address))
+                .sorted(Comparator.comparing(BridgeFailoverJournalEntry::at).reversed())
+                .limit(MAX_FAILOVERS)
+                .forEach(each -> all.add(new BridgeStatus.Failover(
+                        each.at().truncatedTo(ChronoUnit.SECONDS), "node", each.from(), each.to())));
+        all.sort(Comparator.comparing(BridgeStatus.Failover::at).reversed());
+        return all;
+    }
+
+    private Confirmation switchOver(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.require(cluster);
+        String address = switchableAddress(request.argument(0));
+        List<String> standbys = leases.of(address).standbyInstances().stream()
+                .map(Lease.Instance::name)
+                .toList();
+        String wanted = request.option("--to");
+        String target = standbys.stream()
+                .filter(each -> wanted == null || each.equals(wanted))
+                .findFirst()
+                .orElseThrow(() -> new ConsoleException(
+                        ErrorCategory.MISSING,
+                        wanted + " is no standby of " + address + "; choose one of: " + String.join(", ", standbys)));
+        String seeStatus = "; see \"xmpp callbridge status " + address + "\"";
+        if (!Await.done(leases.switchTo(address, target), Await.CHANGE_TIMEOUT)
+                .successor()
+                .equals(target)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "no instance holds the lease of " + address + ", or " + target
+                            + " has just gone; nothing was changed" + seeStatus);
+        }
+        awaitActive(address, target, seeStatus);
+        return Confirmation.of(target + " is now the active instance of " + address);
+    }
+
+    private void awaitActive(String address, String target, String seeStatus) throws ConsoleException {
+        CompletableFuture<Boolean> active = new CompletableFuture<>();
+        Runnable check = () -> {
+            Lease lease = leases.of(address);
+            if (lease.holder() != null
+                    && lease.holder().instance().name().equals(target)
+                    && holderReceives(address, lease)) {
+                active.complete(true);
+            }
+        };
+        ListenerRegistration watching = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
+            @Override
+            public void bound(Binding binding) {
+                check.run();
+            }
+
+            @Override
+            public void attached(ComponentConnectionEntry connection) {
+                check.run();
+            }
+        });
+        try {
+            check.run();
+            Await.local(
+                    active,
+                    SWITCH_TIMEOUT,
+                    "the active instance was disconnected, but " + target + " has not taken over, so any instance may"
+                            + seeStatus);
+        } finally {
+            watching.close();
+        }
+    }
+
+    private String switchableAddress(String name) throws ConsoleException {
+        List<String> found = addressesOf(name).stream()
+                .filter(each -> !leases.of(each).standbys().isEmpty())
+                .toList();
+        if (found.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    name + " has no standby instance; "
+                            + (leases.isEnabled() ? "start one behind a connector of its own" : "upgrade all nodes")
+                            + " first");
+        }
+        if (found.size() > 1) {
+            throw new ConsoleException(name + " is ambiguous; name one of: " + String.join(", ", found));
+        }
+        return found.get(0);
+    }
+}

@@ -1,0 +1,98 @@
+package org.trestle.operations.bridges;
+
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.xmpp.component.BridgeMeasurement;
+
+/**
+ * The state of a call bridge, a gateway or a service account, for display.
+ *
+ * @param nodes the nodes of its connections, beginning with the receiving one
+ * @param failovers the latest changes of its instance or node, newest first
+ */
+record BridgeStatus(
+        String address,
+        List<Instance> instances,
+        List<String> nodes,
+        BridgeMeasurement measured,
+        List<Failover> failovers) {
+    /**
+     * @param name null for a connection without a lease
+     * @param role {@code active}, {@code unreachable} or {@code standby}
+     */
+    record Instance(
+            @Nullable String name,
+            String host,
+            String role,
+            @Nullable Instant since) {
+        String text() {
+            return (name == null ? "(no lease)" : name) + " at " + host + ", " + role
+                    + (since == null ? "" : " since " + since);
+        }
+    }
+
+    /**
+     * @param cause {@code node} if the connection has moved between nodes, and otherwise why an instance has lost the lease
+     * @param to null if no node or instance has followed
+     */
+    record Failover(
+            Instant at, String cause, String from, @Nullable String to) {
+        String text() {
+            return at + " " + from + " -> " + (to == null ? "none" : to) + " (" + cause + ")";
+        }
+    }
+
+    private static final OutputFields<Instance> INSTANCE = OutputFields.<Instance>of()
+            .optional("instance", OutputSchema.TEXT, Instance::name)
+            .with("host", OutputSchema.TEXT, Instance::host)
+            .with("role", OutputSchema.TEXT, Instance::role)
+            .optional("since", OutputSchema.TEXT, Instance::since);
+
+    private static final OutputFields<Failover> FAILOVER = OutputFields.<Failover>of()
+            .with("at", OutputSchema.TEXT, Failover::at)
+            .with("cause", OutputSchema.TEXT, Failover::cause)
+            .with("from", OutputSchema.TEXT, Failover::from)
+            .optional("to", OutputSchema.TEXT, Failover::to);
+
+    private static final OutputFields<BridgeStatus> TEXT = OutputFields.<BridgeStatus>of()
+            .with("Address", "address", OutputSchema.TEXT, BridgeStatus::address)
+            .with(
+                    "Instance",
+                    "instances",
+                    OutputSchema.column(OutputSchema.TEXT),
+                    each -> each.instances.stream().map(Instance::text).toList())
+            .with(
+                    "Connected to",
+                    "connectedTo",
+                    OutputSchema.TEXT,
+                    each -> each.nodes.isEmpty() ? "no node" : String.join(", ", each.nodes))
+            .with("Backlog", "backlog", OutputSchema.TEXT, each -> each.measured.backlog() + " stanzas")
+            .optional("Response time", "responseMillis", OutputSchema.TEXT, BridgeStatus::responseText)
+            .with(
+                    "Failover",
+                    "failovers",
+                    OutputSchema.column(OutputSchema.TEXT),
+                    each -> each.failovers.stream().map(Failover::text).toList());
+
+    static final OutputFields<List<BridgeStatus>> LIST = OutputFields.blocks(
+            "bridges",
+            OutputFields.<BridgeStatus>of()
+                    .with("address", OutputSchema.TEXT, BridgeStatus::address)
+                    .with("instances", OutputSchema.list(INSTANCE), BridgeStatus::instances)
+                    .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
+                    .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
+                    .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
+                    .with("failovers", OutputSchema.list(FAILOVER), BridgeStatus::failovers)
+                    .withText(TEXT::text),
+            "no call bridges; add one with \"xmpp callbridge add <name>\"");
+
+    private @Nullable String responseText() {
+        if (measured.host() == null) {
+            return null;
+        }
+        return measured.responseMillis() == null ? "no answer to a ping" : measured.responseMillis() + " ms";
+    }
+}

@@ -1,0 +1,60 @@
+package org.trestle.node;
+
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.lease.ConnectorLeases;
+
+/** Two instances of the call bridge cb1, which follow each switch-over as connectors do. */
+final class FakeBridgeInstances {
+    private static final String DOMAIN = "cb1.example.com";
+
+    private final Cluster cluster;
+    private final ConnectorLeases leases;
+    private final AtomicInteger links = new AtomicInteger();
+
+    FakeBridgeInstances(Cluster cluster, Timers timers) {
+        this.cluster = cluster;
+        this.leases = new ConnectorLeases(cluster, timers);
+    }
+
+    void start() {
+        byte[] measured = new BridgeMeasurement(3, 12L, "192.0.2.1").encode();
+        cluster.rpc().register(BridgeMeasurement.SUBJECT, address -> CompletableFuture.completedFuture(measured));
+        connect(1, 2);
+        leases.onEnded((address, session) -> {
+            int next = leases.of(DOMAIN).successor().equals("media1") ? 1 : 2;
+            CompletableFuture.runAsync(() -> connect(next, 3 - next));
+        });
+    }
+
+    private void connect(int active, int standby) {
+        cluster.directory()
+                .attachments(DOMAIN)
+                .forEach(each -> cluster.directory().detach(DOMAIN, each.connection()));
+        String connection = claim(active);
+        claim(standby);
+        cluster.directory().attach(DOMAIN, connection).toCompletableFuture().join();
+    }
+
+    /** Returns the ID of the instance's connection. */
+    private String claim(int instance) {
+        String link = "link" + links.incrementAndGet();
+        String connection = "node.1" + ConnectorSessions.connectionIdSuffix(link);
+        leases.claim(
+                        new ConnectorLeases.Claim(
+                                DOMAIN,
+                                ConnectorSessions.sessionOf(DOMAIN, connection),
+                                new LeaseRequest("media" + instance, link, false),
+                                new InetSocketAddress("192.0.2." + instance, 1)),
+                        () -> false)
+                .toCompletableFuture()
+                .join();
+        return connection;
+    }
+}
