@@ -34,6 +34,8 @@ final class InstanceScenario {
 
     private enum Episode {
         NODE_FAULT,
+        /** No node serves for 20 s. Only a component's session also outlasts a restart of all nodes. */
+        CLUSTER_OUTAGE,
         HOST_FAILURE,
         /** The active instance shares its machine with a node. */
         MACHINE_FAILURE,
@@ -106,9 +108,13 @@ final class InstanceScenario {
         int retryMillis = isComponent ? 0 : 1_000;
         int seen = workload.presence().size();
         switch (episode) {
-            case NODE_FAULT -> {
+            case NODE_FAULT, CLUSTER_OUTAGE -> {
                 ConnectorHost.Term term = active.term();
-                faults.beginSingleFault();
+                if (episode == Episode.NODE_FAULT) {
+                    faults.beginSingleFault();
+                } else {
+                    interruptCluster(isComponent && world.chance(50));
+                }
                 if (awaitActive().term() != term) {
                     world.fail("StableInstanceRule: a node's fault has ended " + term);
                 }
@@ -136,6 +142,20 @@ final class InstanceScenario {
             }
             case OVERLAPPING_FAULTS -> overlapFaults();
         }
+    }
+
+    private void interruptCluster(boolean cutsPower) {
+        List<Runnable> repairs = new ArrayList<>();
+        for (SimNode node : cluster.nodes()) {
+            if (cutsPower) {
+                node.cutPower();
+                repairs.add(node::restart);
+            } else {
+                cluster.nodes().forEach(other -> repairs.add(cluster.fabric().block(node.id(), other.id())));
+            }
+        }
+        world.timers().advance(Duration.ofSeconds(20));
+        repairs.forEach(Runnable::run);
     }
 
     private void outageWithoutStandby(ConnectorHost only) {

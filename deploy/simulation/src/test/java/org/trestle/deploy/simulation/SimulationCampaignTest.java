@@ -52,11 +52,17 @@ class SimulationCampaignTest {
         }
     }
 
-    /** The excluded defects need 40 to 200 seeds, so only {@code deploy/simulate} looks for them. */
+    /** The excluded defects need 40 to 200 seeds, so only {@code deploy/simulate} looks for them. {@code NO_LEASE} has its own test. */
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
-            names = {"NO_WAIT_FOR_FORWARDING", "NO_EARLY_RETURN_OF_FRAMES", "NO_REBIND_GUARD", "NO_LINK_FILTER"})
+            names = {
+                "NO_WAIT_FOR_FORWARDING",
+                "NO_EARLY_RETURN_OF_FRAMES",
+                "NO_REBIND_GUARD",
+                "NO_LINK_FILTER",
+                "NO_LEASE"
+            })
     void anInjectedDefectIsFound(Defect defect) {
         boolean isFound = LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed -> Theme.of(seed) == themeOf(defect))

@@ -77,6 +77,8 @@ public enum Defect {
     DEPARTURES_NOT_DERIVED(".*PictureRule.*(bridge|connector) "),
     /** A session keeps the contacts that were removed while it moved. */
     REMOVED_CONTACTS_FORGOTTEN(".*PictureRule"),
+    /** Connectors get no lease. Only the scenario with two instances finds this. */
+    NO_LEASE("OneActiveInstanceRule"),
     /** A node dates its records by its machine's clock. */
     OWN_CLOCK_BELIEVED("StoredDateRule");
 

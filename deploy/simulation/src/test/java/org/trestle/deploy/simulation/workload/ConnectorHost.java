@@ -58,6 +58,7 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     private FailoverLink link;
     private @Nullable Term term;
     private int terms;
+    private boolean hasExited;
 
     ConnectorHost(World world, SimCluster cluster, String name, Jid address, BiConsumer<Term, Stanza> inbox) {
         this.world = world;
@@ -87,6 +88,7 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
 
     public void start() {
         host.control().execute(() -> {
+            hasExited = false;
             link = address instanceof DomainJid domain
                     ? new ComponentLink(environment, domain, Component.SECRET, false, this)
                     : new ClientLink(
@@ -104,8 +106,9 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         host.control().execute(() -> {
             if (term != null) {
                 term = null;
-                link.finish(address instanceof FullJid || world.chance(50));
-                world.after(3_000, 4_000, this::start);
+                hasExited = true;
+                link.finish(address instanceof FullJid || world.chance(50))
+                        .thenRun(() -> world.after(3_000, 4_000, this::start));
             }
         });
     }
@@ -176,7 +179,9 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     @Override
     public void failed(StreamFailure failure) {
         term = null;
-        environment.timers().after(RETRY_DELAY, this::start);
+        if (!hasExited) {
+            environment.timers().after(RETRY_DELAY, this::start);
+        }
     }
 
     @Override
