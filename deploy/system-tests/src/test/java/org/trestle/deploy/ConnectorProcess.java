@@ -80,6 +80,24 @@ final class ConnectorProcess implements AutoCloseable {
                 Await.TIMEOUT, () -> "the connector is ready; it logs:\n" + log(), () -> log().contains("READY"));
     }
 
+    /** Sends the process a signal, such as {@code STOP}. */
+    void signal(String name) throws IOException, InterruptedException {
+        Shell.run(
+                "kill",
+                "-" + name,
+                Long.toString(Objects.requireNonNull(process).pid()));
+    }
+
+    /** Returns the name under which the cluster lists this connector. */
+    String instance() {
+        return Pattern.compile("this instance is ([\\w-]+)")
+                .matcher(log())
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1);
+    }
+
     String log() {
         try {
             return Files.readString(directory.resolve("log"));
