@@ -22,6 +22,9 @@ final class ReceivedOriginSet {
 
     private static final int MAX_SENDERS = 30_000;
 
+    /** Marks an error that has the number of the refused stanza. These arrive in any order. */
+    private static final String REFUSAL_PREFIX = "!";
+
     /** No node resends a stanza this late. A sender that was idle for longer may have a number that has wrapped around. */
     private static final long RESEND_WINDOW_NANOS = Duration.ofMinutes(5).toNanos();
 
@@ -75,6 +78,10 @@ final class ReceivedOriginSet {
             sender.generation = generation;
         }
         if (sender.forgotten != 0 && number - sender.forgotten <= 0) {
+            if (number != sender.forgotten && origin.startsWith(REFUSAL_PREFIX)) {
+                warn("delivering errors for old stanzas, which may be duplicates");
+                return true;
+            }
             if (number != sender.forgotten) {
                 warn(
                         "discarding stanzas as duplicates by their numbers alone, because later ones of their senders arrived long ago");

@@ -22,9 +22,11 @@ final class ReceivedOriginSetTest {
     void duplicatesBeyondBothGenerationsAreRecognizedAlsoWhenNumbersWrapAround() {
         int first = Integer.MAX_VALUE - 1000;
         assertTrue(origins.add("quiet/7"));
+        assertTrue(origins.add("!link/7"));
         assertEquals(COUNT, countNew("busy", first));
         assertEquals(0, countNew("busy", first));
         assertFalse(origins.add("quiet/7"));
+        assertTrue(origins.add("!link/3"), "a late error is new");
         assertTrue(origins.add("quiet/9"));
         assertTrue(origins.add("quiet/8"), "a stanza that was overtaken recently is new");
     }
