@@ -30,7 +30,9 @@ public final class InstanceWorkload {
     /** For each term, when the latest message was sent that has passed between it and the user. */
     private final Map<ConnectorHost.Term, Long> effectiveNanos = new LinkedHashMap<>();
 
-    private final Set<ConnectorHost.Term> announced = new HashSet<>();
+    /** The pairs of an instance's term and the user's for which presence has been sent. */
+    private final Set<List<ConnectorHost.Term>> announced = new HashSet<>();
+
     private final List<Presence.Type> presence = new ArrayList<>();
 
     public InstanceWorkload(World world, SimCluster cluster, boolean isComponent) {
@@ -80,7 +82,7 @@ public final class InstanceWorkload {
     private void talk() {
         user.send(term -> message(term, user, instances.get(0)));
         for (ConnectorHost instance : instances) {
-            instance.send(term -> user.term() != null && announced.add(term)
+            instance.send(term -> user.term() != null && announced.add(List.of(term, user.term()))
                     ? Presence.of(Presence.Type.AVAILABLE, instance.address(), user.address())
                     : message(term, instance, user));
         }
