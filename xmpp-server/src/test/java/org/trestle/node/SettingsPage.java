@@ -30,7 +30,7 @@ final class SettingsPage {
             }
             ```
 
-            - **Syntax.** Enclose names with dots or `@` in double quotes. `null` clears a field. The file has at most 4 MiB, and no includes or substitutions.
+            - **Syntax.** Enclose names with dots or `@` in double quotes. `null` clears a field. The file has no includes or substitutions, and at most 4 MiB or about 100,000 lines.
             - **Secrets.** A secret or file is `{ file = PATH }`, relative to the settings file, or `{ env = NAME }`. The program `trestle` reads it with
               your permissions; over SSH and HTTPS, no reference is read. An export adds `optional = true`, which keeps the cluster's value if the reference
               cannot be read. A change of an outside service needs its secrets again.

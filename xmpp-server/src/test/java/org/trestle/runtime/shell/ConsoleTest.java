@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.protocol.json.Json;
 
 /** Tests the console client, running as a separate process, against the console server. */
 @Tag("slow")
@@ -74,6 +75,31 @@ final class ConsoleTest {
                     "12\n5\nthere is no file missing.pem here\n" + directory + " is a directory, not a file\n",
                     run.out());
         }
+    }
+
+    @Test
+    void clientReadsItsOwnVariables() throws Exception {
+        try (ConsoleServer server = ConsoleServer.open(directory, 2, (invocation, terminal) -> {
+            try {
+                terminal.out(terminal.variable("OF_THE_CLIENT"));
+                terminal.out(terminal.variable("UNSET"));
+            } catch (ConsoleException refused) {
+                terminal.err(String.valueOf(refused.getMessage()));
+            }
+            return 0;
+        })) {
+            Run run = typeIn(Map.of("OF_THE_CLIENT", "value"), "xmpp", "--node=" + directory);
+            assertEquals("value", run.out());
+            assertTrue(run.err().startsWith("the variable UNSET is not set"), run.err());
+        }
+    }
+
+    @Test
+    void aMissingNodeHasAnErrorCode() throws Exception {
+        Run run = type(null, "xmpp", "--node=" + directory, "status", "--json");
+        assertEquals(1, run.exit());
+        assertEquals("unreachable", Json.read(run.out()).get("code"));
+        assertEquals("xmpp: " + Json.read(run.out()).get("error") + "\n", run.err());
     }
 
     /** The file is larger than one chunk, and larger than the node accepts in one message. */

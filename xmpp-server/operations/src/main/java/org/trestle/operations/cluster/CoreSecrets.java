@@ -48,11 +48,11 @@ public final class CoreSecrets {
                     "operators"))
             .secret(StoredSecret.of(
                     "call-bridges",
-                    "delete each call bridge, add it with a new secret, and give that to the bridge and its connectors; see \"xmpp callbridge list\"",
+                    "run \"xmpp callbridge set-secret <name>\" for each, and give the new secret to the bridge and its connectors; see \"xmpp callbridge list\"",
                     "callbridges"))
             .secret(StoredSecret.of(
                     "components",
-                    "delete each component, and add it with a new secret; see \"xmpp component list\"",
+                    "run \"xmpp component set-secret <name>\" for each; see \"xmpp component list\"",
                     "components"))
             .secret(StoredSecret.of(
                             "domain-certificates",

@@ -1,7 +1,6 @@
 package org.trestle.operations.settings;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +10,6 @@ import org.trestle.admin.capability.SettingsSection;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.config.HoconValue;
-import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -92,9 +90,9 @@ public final class SettingsCommands {
         // Without a quorum, the node might export an outdated or empty state, which --prune would later restore.
         ReadBarrier.require(node.cluster());
         String text = SettingsFileWriter.export(Capability.settingsOf(capabilities), node);
-        if (text.getBytes(StandardCharsets.UTF_8).length > HoconValue.MAX_DOCUMENT_BYTES) {
-            request.progress("WARNING: split this export into files of at most "
-                    + ByteSizeFormat.format(HoconValue.MAX_DOCUMENT_BYTES) + " to apply it");
+        if (HoconValue.isTooLarge(text)) {
+            request.progress(
+                    "WARNING: this export is too large to apply at once; split it, and apply the parts without --prune");
         }
         if (!request.batch()) {
             // The dispatcher would take a quoted value such as "user list" for a suggested command, and rewrite it.

@@ -28,6 +28,7 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Tables;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Declares the operator accounts in the settings file, and the XMPP accounts that other settings need. */
@@ -142,10 +143,12 @@ public final class AccountSections {
     }
 
     private static View<StoredAccount> accountsOf(NodeContext node) {
+        List<String> served = node.settings().domainNames();
         return new View<>(
                 () -> node.accounts().list().stream()
                         .filter(Account::admin)
                         .map(Account::jid)
+                        .filter(jid -> served.contains(BareJid.of(jid).domain()))
                         .toList(),
                 jid -> node.accounts().isRegistered(jid) ? new StoredAccount(jid, node) : null);
     }

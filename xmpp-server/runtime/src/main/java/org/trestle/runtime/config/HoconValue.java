@@ -14,10 +14,12 @@ import com.typesafe.config.ConfigSyntax;
 import com.typesafe.config.ConfigValue;
 import java.io.File;
 import java.net.URL;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.trestle.auth.csv.TextDecoder;
 
 /**
@@ -25,7 +27,10 @@ import org.trestle.auth.csv.TextDecoder;
  * because they would read the node's files and environment, or fetch URLs.
  */
 public final class HoconValue {
-    public static final int MAX_DOCUMENT_BYTES = HoconFile.MAX_FILE_BYTES;
+    /** The library needs a few hundred bytes of heap for each token, so the size of a document alone does not limit its cost. */
+    private static final int MAX_TOKENS = 500_000;
+
+    private static final Pattern TOKEN = Pattern.compile("[\\p{L}\\p{N}_]++|[^ ]");
 
     private final ConfigValue value;
 
@@ -36,6 +41,9 @@ public final class HoconValue {
     /** Returns the root of a document. {@code name} is used only in messages. */
     public static HoconValue parse(String name, byte[] content) throws ConfigurationException {
         String text = HoconFile.decode(name, content);
+        if (isTooLarge(text)) {
+            throw new ConfigurationException(name + " has too many words and lines; split it into several files");
+        }
         HoconSyntaxCheck.SyntaxError mistake = HoconSyntaxCheck.firstError(text, true);
         if (mistake != null) {
             throw new ConfigurationException(name + ", line " + mistake.line + ": " + mistake.getMessage());
@@ -57,6 +65,11 @@ public final class HoconValue {
                             : ", line " + invalid.origin().lineNumber())
                     + ": expected name = value, where the value is one text, list or section");
         }
+    }
+
+    public static boolean isTooLarge(String text) {
+        return text.getBytes(StandardCharsets.UTF_8).length > HoconFile.MAX_FILE_BYTES
+                || TOKEN.matcher(text).results().limit(MAX_TOKENS + 1).count() > MAX_TOKENS;
     }
 
     /** Another encoding is harmless in comments, so only names and values are checked. */

@@ -353,10 +353,11 @@ public final class CommandLineClient {
     }
 
     private int fail(String code, String message) throws IOException {
+
+        err.write(utf8(program.concat(": ").concat(message).concat("\n")));
         if (json) {
             out.write(utf8(failureJson(code, message)));
         }
-        err.write(utf8(program.concat(": ").concat(message).concat("\n")));
         return 1;
     }
 
