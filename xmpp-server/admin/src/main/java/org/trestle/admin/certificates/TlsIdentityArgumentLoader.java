@@ -154,4 +154,9 @@ public final class TlsIdentityArgumentLoader {
             throw new ConsoleException(unwritable.getMessage() + "; nothing was changed", unwritable);
         }
     }
+
+    /** Returns the identity that a command would now load from these files. */
+    public static ServerIdentity read(PkiFile key, PkiFile chain) throws PkiException {
+        return TlsIdentityFileReader.read(key, chain, null, Instant.now());
+    }
 }

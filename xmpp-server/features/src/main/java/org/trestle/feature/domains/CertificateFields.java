@@ -3,20 +3,19 @@ package org.trestle.feature.domains;
 import static org.trestle.admin.capability.SettingType.CERTIFICATES;
 import static org.trestle.admin.capability.SettingType.FILE;
 
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.capability.SettingsSection.Draft;
+import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.net.ServerIdentity;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.pki.CertificateValidator;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.PkiFile;
-import org.trestle.runtime.pki.TlsIdentityFileReader;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The key and the certificate chain of a domain or public name in the settings file. */
@@ -70,7 +69,10 @@ public final class CertificateFields {
         }
         try {
             List<String> objections = CertificateValidator.of(entry.node().config())
-                    .objections(read(entry.text("key"), entry.text("certificate")), entry.name(), Instant.now());
+                    .objections(
+                            read(entry.text("key"), entry.text("certificate")),
+                            entry.name(),
+                            entry.node().timers().now());
             if (!objections.isEmpty()) {
                 throw new ConsoleException("clients would refuse the certificate: " + String.join("; ", objections));
             }
@@ -80,10 +82,8 @@ public final class CertificateFields {
     }
 
     private static ServerIdentity read(String key, String chain) throws PkiException {
-        return TlsIdentityFileReader.read(
+        return TlsIdentityArgumentLoader.read(
                 new PkiFile("\"key\"", SettingType.bytes(key)),
-                new PkiFile("\"certificate\"", SettingType.bytes(chain)),
-                null,
-                Instant.now());
+                new PkiFile("\"certificate\"", SettingType.bytes(chain)));
     }
 }
