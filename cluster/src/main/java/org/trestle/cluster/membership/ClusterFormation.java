@@ -95,7 +95,7 @@ public final class ClusterFormation implements AutoCloseable {
             if (own.stage() == Stage.SERVING || own.stage() == Stage.LEFT) {
                 close();
             }
-            if (closed || own.stage() == Stage.STARTING || (own.stage() == Stage.NO_QUORUM && !commands.expelled())) {
+            if (closed || own.stage() == Stage.STARTING || (own.stage() == Stage.NO_QUORUM && !commands.wasRemoved())) {
                 return CompletableFuture.completedFuture(LOCAL_CHECK_INTERVAL);
             }
             ClusterSecret secret = peers.secret().read();

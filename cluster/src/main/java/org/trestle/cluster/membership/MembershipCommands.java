@@ -153,7 +153,7 @@ public final class MembershipCommands implements Membership {
 
     /** Joins the cluster of a configured peer. No operator confirms this join, so it never discards data. */
     CompletionStage<Void> join(NodeAddress member, JoinCredential.Shared credential, Consumer<String> progress) {
-        automatic = exclusively(() -> joinProcedure.join(member, credential, false, expelled(), progress));
+        automatic = exclusively(() -> joinProcedure.join(member, credential, false, wasRemoved(), progress));
         return automatic;
     }
 
@@ -381,8 +381,16 @@ public final class MembershipCommands implements Membership {
         return guard != null && guard.supersession() != null;
     }
 
-    /** Returns whether a member has reported that this node was removed. */
-    boolean expelled() {
+    /**
+     * Returns whether the cluster has recorded this node's removal. A cluster that merely does not know the node may have
+     * been restored from older disks, and then the node has the newer data.
+     */
+    boolean wasRemoved() {
+        MembershipStatus status = reportedStatus;
+        return status != null && status.removed() != null;
+    }
+
+    private boolean expelled() {
         return reportedStatus != null;
     }
 

@@ -99,8 +99,10 @@ public final class PeerDiscovery {
         List<String> failures = new ArrayList<>();
         CompletionStage<?> collected = CompletableFuture.completedFuture(null);
         for (NodeAddress peer : peers.addresses()) {
-            CompletionStage<PeerState> answer =
-                    peer.equals(host.cluster()) ? CompletableFuture.completedFuture(own) : query(peer, secret);
+            // A configured address may be unreachable from its own host, as behind a NAT. Any other must be tested,
+            // because it may have passed to another machine.
+            boolean isOwn = !peers.advertisesListedAddress() && peer.equals(host.cluster());
+            CompletionStage<PeerState> answer = isOwn ? CompletableFuture.completedFuture(own) : query(peer, secret);
             collected = collected.thenCompose(earlier -> answer.handle((state, failure) -> failure == null
                     ? answers.add(new PeerSurvey.Answer(peer, state))
                     : failures.add(describe(peer, FailureCauses.cause(failure)))));

@@ -11,6 +11,7 @@ import static org.trestle.cluster.node.LoopbackCluster.await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -24,8 +25,12 @@ import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.formation.ConfiguredPeers;
+import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.ClusterSecret;
+import org.trestle.cluster.pki.InviteToken;
+import org.trestle.cluster.raft.SmallLogs;
 
 /** Whole nodes form, join and repair their cluster from a list of peers and a secret. */
 @Tag("slow")
@@ -183,6 +188,50 @@ final class FormationIT {
             }
         }
         awaitCluster(start(1), start(2), start(3));
+    }
+
+    @Test
+    void aWitnessJoinsAndWipedMachinesFollowARecoveredSurvivor() throws Exception {
+        ClusterSettings witnessSettings =
+                unconfigured(1).withPlacement(new Placement("", true)).withPeers(PEERS);
+        ClusterNode witness = nodes.open(witnessSettings);
+        ClusterNode two = start(2);
+        ClusterNode three = start(3);
+        awaitCluster(witness, two, three);
+        LoopbackCluster.put(three, "users", "alice");
+        await(three.close());
+        wipe(witness, 1);
+        wipe(two, 2);
+
+        three = start(3);
+        witness = nodes.open(witnessSettings);
+        two = start(2);
+        await(three.evacuate(true, step -> {}));
+        assertWaits(two, "has left a cluster");
+        await(three.initialize(step -> {}));
+        awaitCluster(witness, two, three);
+        assertEquals("alice", LoopbackCluster.text(two, "users", "alice"));
+    }
+
+    @Test
+    void theOnlyMemberServesWithoutItsPeersAndAdmitsNobodyWithoutTheSecret() throws Exception {
+        try (LoopbackCluster compacting = new LoopbackCluster(SmallLogs.engine())) {
+            ClusterNode one = compacting.open(unconfigured(1));
+            await(one.initialize(step -> {}));
+            // These entries move the row that marks a cluster from the log into a snapshot.
+            for (int i = 0; i < 300; i++) {
+                LoopbackCluster.put(one, "users", "x".repeat(400) + i);
+            }
+            await(one.close());
+            one = compacting.open(unconfigured(1).withPeers(PEERS));
+            awaitCluster(one);
+
+            String ca = CertificateFingerprint.of(one.identity().authorities().get(0));
+            String invented = InviteToken.create(ca, new SecureRandom()).encode();
+            Exception refusal = LoopbackCluster.failure(
+                    compacting.open(unconfigured(2)).join(LoopbackCluster.address(1), invented, false, step -> {}));
+            assertTrue(refusal.getMessage().contains("no such invitation"), refusal.getMessage());
+        }
     }
 
     /** As under VirtualBox, every host would choose the same address for itself. */
