@@ -49,7 +49,7 @@ final class IncidentFinder {
     IncidentFinder(Timeline timeline, Present present, Duration lease) {
         this.timeline = timeline;
         this.present = present;
-        List<TermSummary> terms = timeline.summaries(Instant.MIN, Integer.MAX_VALUE);
+        List<TermSummary> terms = effectiveTerms();
         for (int i = terms.size() - 1; i > 0; i--) {
             addElection(terms.get(i), terms.get(i - 1).term(), lease);
         }
@@ -58,6 +58,26 @@ final class IncidentFinder {
                 .filter(event -> event.type().startsWith("bridge-"))
                 .forEach(events::add);
         events.sort(Comparator.comparing(Event::at));
+    }
+
+    /**
+     * Returns the terms, the latest first, without those in which service never resumed. A node that fails at every start,
+     * as with a full disk, may cast a vote each time, which would divide one outage into many short ones.
+     */
+    private List<TermSummary> effectiveTerms() {
+        List<TermSummary> effective = new ArrayList<>();
+        Instant end = Instant.MAX;
+        for (TermSummary summary : timeline.summaries(Instant.MIN, Integer.MAX_VALUE)) {
+            LeaderElectionJournalEntry term = summary.term();
+            boolean leaderWasAbsent = timeline.absences().stream()
+                    .anyMatch(each -> each.node().equals(term.leader())
+                            && new Period(each.from(), each.to()).contains(term.at()));
+            if (!leaderWasAbsent || firstReturnAfter(term.at()).isBefore(end)) {
+                effective.add(summary);
+            }
+            end = term.at();
+        }
+        return effective;
     }
 
     private void addElection(TermSummary ended, LeaderElectionJournalEntry next, Duration lease) {

@@ -97,7 +97,7 @@ final class Timeline {
             }
             returns.put(run.node(), run.at());
         }
-        found.sort(Comparator.comparing(Absence::from));
+        found.sort(Comparator.comparing(Absence::from).thenComparing(Absence::name));
         return found;
     }
 
@@ -181,7 +181,7 @@ final class Timeline {
                 ? StepDownOrOutageReason.of(absence.reason())
                 : next.stepDownReason() != null
                         ? next.stepDownReason()
-                        : next.gap() == null ? null : StepDownOrOutageReason.LATE;
+                        : next.gap() == null ? null : presumedReason(term, next);
         // If the term ended because its leader went down, do not also list that as one of the term's events.
         String name = term.name();
         Instant lost = absence == null ? null : absence.from();
@@ -194,6 +194,15 @@ final class Timeline {
                         .filter(event ->
                                 !event.at().equals(lost) || !event.about().equals(name))
                         .toList());
+    }
+
+    /** A leader that never served in its term has lost its quorum again, and any other was too slow. */
+    private StepDownOrOutageReason presumedReason(LeaderElectionJournalEntry term, LeaderElectionJournalEntry next) {
+        boolean neverServed = absences.stream()
+                .anyMatch(each -> each.node().equals(term.leader())
+                        && each.from().isBefore(term.at())
+                        && each.to().isAfter(next.at()));
+        return neverServed ? StepDownOrOutageReason.CUT_OFF : StepDownOrOutageReason.LATE;
     }
 
     /** Returns the absence of the leader that ended its term, which was over by {@code end}; null if it kept serving. */

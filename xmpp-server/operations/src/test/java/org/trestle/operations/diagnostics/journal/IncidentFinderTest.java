@@ -122,16 +122,22 @@ final class IncidentFinderTest {
     }
 
     @Test
-    void repeatedElectionsDuringARecoveryAreOneOutage() {
+    void electionsAfterWhichNoNodeServesDoNotDivideAnOutage() {
         down(100, CUT_OFF, "a");
         down(101, KILLED, "b", "c");
-        elect("a", 340, 240);
-        elect("b", 350, 9);
+        for (int second = 110; second <= 350; second += 10) {
+            elect("a", second, 9);
+        }
         up(351, "a", "b", "c");
+        assertIncidents("b KILLED PT4M11S, OUTAGE PT4M11S, leaderless PT4M10S");
         assertEquals(
-                List.of(Duration.ofSeconds(251)),
-                incidents().stream().map(Incident::outage).toList());
-        assertEquals(StepDownOrOutageReason.KILLED, incidents().get(0).cause().reason());
+                1,
+                incidents().get(0).events().stream()
+                        .filter(each -> each.type().equals("leader-elected"))
+                        .count());
+        assertEquals(
+                StepDownOrOutageReason.CUT_OFF,
+                new Timeline(store.all()).summaries(Instant.MIN, 2).get(1).reason());
     }
 
     @Test
