@@ -235,4 +235,19 @@ final class MissedContactChangesTest extends PictureFixture {
         bridge.expectPresence(Presence.Type.SUBSCRIBED, bob.jid.bare());
         bridge.expectPresence(Presence.Type.AVAILABLE, bob.jid);
     }
+
+    @Test
+    void aNewSubscriberGetsThePresenceOfADeviceAlthoughTheApprovingOneHasFailed() throws Exception {
+        Peer bridge = cluster.node(2).component("cb1");
+        Peer desk = cluster.node(0).client("bob", "desk");
+        send(bridge, Presence.of(Presence.Type.SUBSCRIBE, null, bob.jid.bare()));
+        cluster.node(0).dropsFrames = frame -> true;
+        send(desk, Presence.of(Presence.Type.SUBSCRIBED, null, bridge.jid));
+        loseNode(0);
+        assertEquals(Map.of(), available(bridge));
+        TestCluster.awaitCondition("the presence arrives", () -> {
+            pass(1);
+            return available(bridge).equals(Map.of(bob.jid, "here"));
+        });
+    }
 }

@@ -31,6 +31,11 @@ public interface PresenceBroadcasts {
     /** Sends a session that has moved here what it may have missed, and repeats what others may have missed of it. */
     void continueAfterMove(ClientSession session);
 
+    /** Makes a session send its presence to a new subscriber that is not a local account, unless that one probes it soon. */
+    void expectProbe(ClientSession session, Jid subscriber);
+
+    void onProbeAnswered(ClientSession session, Jid prober);
+
     /** Ends {@link #watch}. */
     void unwatch(ClientSession session);
 

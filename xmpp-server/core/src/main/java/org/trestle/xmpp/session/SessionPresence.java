@@ -322,6 +322,11 @@ public final class SessionPresence {
         }
     }
 
+    /** See {@link PresenceBroadcasts#expectProbe}. */
+    public void expectProbe(Jid subscriber) {
+        session.sessionContext().broadcasts().expectProbe(session, subscriber);
+    }
+
     /** See {@link PresenceBroadcasts#contactAdded}. */
     public void contactAdded(BareJid contact) {
         session.sessionContext().broadcasts().contactAdded(session, contact);
@@ -456,6 +461,7 @@ public final class SessionPresence {
         Presence current = last;
         Jid from = probe.from();
         if (from != null && current != null && mayProbe(from)) {
+            session.sessionContext().broadcasts().onProbeAnswered(session, from);
             session.context().router().route(current.withTo(from), session);
         } else if (from != null && probe.to() instanceof FullJid && mayHaveOutdatedPresence(from)) {
             session.context().router().route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), from), session);

@@ -337,7 +337,9 @@ final class RosterNotifier {
         if (last != null) {
             updateContactPresence(session, difference);
             for (Jid contact : difference.gained) {
-                if (routed.contains(contact) && !isAnnouncedAfterApproval(contact)) {
+                if (isAnnouncedAfterApproval(contact)) {
+                    session.presenceState().expectProbe(contact);
+                } else if (routed.contains(contact)) {
                     // The contact's node delivers the approval when it applies the change (RFC 6121 3.1.5).
                     router.paths()
                             .awaitLogDeliveries(difference.version, List.of(contact))

@@ -52,8 +52,8 @@ import org.trestle.xmpp.session.PresenceSender;
  * {@link Broadcasts}.
  *
  * <p>The {@link ComponentDepartureAnnouncer} derives which components have a session's presence, and {@link UnlistedPresence} adds what
- * the directory lacks. The entries here cover the rest: late
- * presence, and that from nodes of an earlier release. All nodes with a connection of the recipient have them.
+ * the directory lacks. The entries here cover the rest: late presence, and that from nodes of an earlier release.
+ * All nodes with a connection of the recipient have them.
  */
 public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public static final StanzaError TOO_MANY_SENDERS = StanzaError.of(

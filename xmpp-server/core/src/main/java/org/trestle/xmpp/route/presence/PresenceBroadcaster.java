@@ -36,7 +36,8 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * subscribers that it serves, and answers their probes from the cache. The removal of a session from the directory is its
  * unavailable presence, because its own node may have failed. Thread-safe.
  *
- * <p>Every node caches each departure that anybody may need, whether or not it had that session's presence. A session that moves here gets the changes of the time before its move again.
+ * <p>Every node caches each departure that anybody may need, whether or not it had that session's presence. A session that
+ * moves here gets the changes of the time before its move again.
  */
 public final class PresenceBroadcaster
         implements PresenceBroadcasts, PresenceTracker.Broadcasts, ClusterSessionDirectory.Listener, AutoCloseable {
@@ -63,6 +64,7 @@ public final class PresenceBroadcaster
     private final PresenceFanOut watchers;
     private final PresenceCacheRepairer repairer;
     private final CachedPresenceWriter writer;
+    private final NewSubscriberTracker newSubscribers;
     private final EarlierChangesQuery earlierChanges;
     private final List<ListenerRegistration> registrations;
 
@@ -105,6 +107,7 @@ public final class PresenceBroadcaster
         this.writer = new CachedPresenceWriter(
                 cluster, cache, this::sequence, watchers, repairer, audience, blocks, tracker, meters, router);
         this.remote = new RemotePresenceRepeater(cache, watchers, audience, blocks, router);
+        this.newSubscribers = new NewSubscriberTracker(dependencies.endpoints(), dependencies.timers());
         this.earlierChanges = new EarlierChangesQuery(cluster, dependencies.timers(), this::recentChanges);
         this.registrations = List.of(directory.listen(this), cluster.onServing(repairer::onServingChanged));
     }
@@ -139,6 +142,16 @@ public final class PresenceBroadcaster
     /** Sends the current presence of a local session to one node. */
     public void repeat(NodeId node, String sessionId) {
         sender.repeat(node, sessionId);
+    }
+
+    @Override
+    public void expectProbe(ClientSession session, Jid subscriber) {
+        newSubscribers.add(session, subscriber);
+    }
+
+    @Override
+    public void onProbeAnswered(ClientSession session, Jid prober) {
+        newSubscribers.remove(session, prober);
     }
 
     /** See {@link RemotePresenceRepeater}. */
@@ -435,6 +448,7 @@ public final class PresenceBroadcaster
             expireDepartures();
         }
         repairer.tick();
+        newSubscribers.tick();
     }
 
     private void expireDepartures() {
