@@ -263,4 +263,18 @@ final class ComponentDepartureTest extends PictureFixture {
         loseNode(0);
         awaitAvailable(bridge, Map.of());
     }
+
+    @Test
+    void aBroadcastThatTheSendersPreviousNodePassesOnLateIsFollowedByTheCurrentOne() throws Exception {
+        subscribe(bridge, bob);
+        status(bob, "current");
+        awaitAvailable(bridge, Map.of(bob.jid, "current"));
+        Presence late =
+                presence(Presence.Type.AVAILABLE, bridge.jid, "outdated").withFrom(bob.jid);
+        bob.endpoint().runLater(() -> cluster.node(0).core.router().route(late, bob.endpoint()));
+        awaitAvailable(bridge, Map.of(bob.jid, "outdated"));
+        cluster.settleAll();
+        pass(2);
+        awaitAvailable(bridge, Map.of(bob.jid, "current"));
+    }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.FederationTest.chat;
 import static org.trestle.server.TestCluster.await;
 
+import io.netty.buffer.ByteBufAllocator;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
@@ -14,8 +15,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.server.FederatedNetwork.Site;
+import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 
 /** Tests that stanzas between two clusters arrive exactly once and in order when a node of either is lost or stopped. */
 @Tag("slow")
@@ -102,6 +107,21 @@ final class FederationFailoverTest {
             assertEquals(0, a.counted("taken-over"));
             carol.abort();
             bob.until("from=.carol@a.test/r.[^>]*type=.unavailable");
+        }
+    }
+
+    @Test
+    void remotePresenceThatANodeResendsLateIsFollowedByTheCurrentOne() throws Exception {
+        try (Wire alice = a.available(0, "alice");
+                Wire bob = b.available(2, "bob")) {
+            subscribe(bob, alice, "alice");
+            TestCluster.Node previous = b.cluster.node(1);
+            String session = previous.directory().binding("bob@b.test", "r").session();
+            Presence outdated = Presence.of(Presence.Type.UNAVAILABLE, Jid.of("alice@a.test/r"), Jid.of("bob@b.test"));
+            Frame.RoutedStanza late = new Frame.RoutedStanza(RecipientSelectionMode.EACH, 0, session, "", 0, outdated);
+            previous.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, late));
+            previous.lanes.get(0).execute(() -> previous.onReturned(previous.id));
+            bob.until("type=.unavailable.*<presence from=.alice@a.test/r.");
         }
     }
 

@@ -84,6 +84,11 @@ record PresenceRulesHookDecorator(
     }
 
     @Override
+    public boolean isSubscribedTo(BareJid account, Jid contact) {
+        return rules.isSubscribedTo(account, contact);
+    }
+
+    @Override
     public boolean isInRoster(BareJid account, Jid contact) {
         return rules.isInRoster(account, contact);
     }

@@ -53,6 +53,11 @@ public interface PresenceRules {
     /** Returns whether a bare or full JID is subscribed to the presence of the account. Thread-safe. */
     boolean isSubscriber(BareJid account, Jid watcher);
 
+    /** Returns whether the account is subscribed to a contact that is not a local account. Thread-safe. */
+    default boolean isSubscribedTo(BareJid account, Jid contact) {
+        return false;
+    }
+
     /** Returns whether the bare JID of an address is an item of the account's roster. Thread-safe. */
     boolean isInRoster(BareJid account, Jid contact);
 

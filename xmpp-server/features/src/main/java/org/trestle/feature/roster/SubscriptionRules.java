@@ -129,6 +129,11 @@ final class SubscriptionRules implements PresenceRules {
     }
 
     @Override
+    public boolean isSubscribedTo(BareJid account, Jid contact) {
+        return rosters.of(account).roster().contact(contact).state().to();
+    }
+
+    @Override
     public boolean isInRoster(BareJid account, Jid contact) {
         return rosters.sharedOf(account).contains(contact.bare())
                 || rosters.of(account).roster().contact(contact.bare()).listed();

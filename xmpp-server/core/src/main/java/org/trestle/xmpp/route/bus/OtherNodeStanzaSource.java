@@ -29,6 +29,10 @@ public final class OtherNodeStanzaSource implements StanzaSource {
         return priority;
     }
 
+    public NodeId node() {
+        return node;
+    }
+
     String session() {
         return session;
     }

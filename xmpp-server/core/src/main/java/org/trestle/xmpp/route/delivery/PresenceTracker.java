@@ -36,6 +36,7 @@ import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
@@ -95,6 +96,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final BooleanSupplier serving;
     private final ResourceBudget budget;
     private final ComponentDepartureAnnouncer announcer;
+    private final LateBroadcastProber lateBroadcasts;
     private final UnlistedPresence unlisted;
     private final Predicate<Jid> isComponentAddress;
     private final Consumer<Envelope> router;
@@ -143,6 +145,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 link,
                 new DeliveredPresenceIndex(dependencies.limits().maxTrackedPresences(), budget),
                 departures);
+        this.lateBroadcasts = new LateBroadcastProber(directory, subscriptions, router);
         this.ledger = new DeliveredPresenceIndex(dependencies.limits().maxTrackedPresences(), budget);
     }
 
@@ -382,6 +385,27 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         }
     }
 
+    /** Does the same for a component. Its queue has numbered the presence unless the sender had directed it. */
+    void correctForComponent(Presence routed, Envelope envelope) {
+        if (isAvailability(routed)
+                && routed.from() instanceof FullJid from
+                && envelope.session().indexOf(PresenceSenderIdentity.QUEUE_SEPARATOR) > 0) {
+            lateBroadcasts.onSentToComponent(
+                    from,
+                    envelope.recipient(),
+                    envelope.source() instanceof OtherNodeStanzaSource other ? other.node() : self.get());
+        }
+    }
+
+    /** Does the same for a remote user's broadcast that this node has passed on late, unless its stream is still open here. */
+    void correctIfRemote(FullJid from, Envelope late) {
+        if (isRemote.test(from.domain())
+                && late.recipient() instanceof BareJid account
+                && !(late.source() instanceof Endpoint stream && !stream.isClosed())) {
+            lateBroadcasts.onResentFromRemote(from, account);
+        }
+    }
+
     /** Asks for the presence of the session that has an address now, because an older one may have replaced it. */
     private void probeSuccessor(Jid address, Jid recipient) {
         if (binding(address) != null
@@ -450,6 +474,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (serving.getAsBoolean()) {
             announcer.tick();
             unlisted.tick();
+            lateBroadcasts.tick();
             awaited.tick().stream()
                     .filter(domain -> !isConnectedOrLeased(domain))
                     .forEach(this::onComponentEnded);

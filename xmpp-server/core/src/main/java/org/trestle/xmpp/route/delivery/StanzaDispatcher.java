@@ -125,6 +125,7 @@ public final class StanzaDispatcher {
                 && late.stanza() instanceof Presence presence
                 && (presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)
                 && presence.from() instanceof FullJid from) {
+            presenceTracker.correctIfRemote(from, late);
             Binding sender = directory.binding(from.bareJid().toString(), from.resource());
             if (sender != null && !sender.waiting() && !isLocal(sender.node())) {
                 reroute.reroute(new Envelope(Presence.of(Presence.Type.PROBE, presence.to(), from), null, 0), "");
@@ -314,6 +315,8 @@ public final class StanzaDispatcher {
                 }
                 if (presence != null && endpoint instanceof ClientSession session) {
                     presenceTracker.correctIfOvertaken(presence, envelope, session);
+                } else if (presence != null) {
+                    presenceTracker.correctForComponent(presence, envelope);
                 }
             }
             case REFUSED -> refuse(endpoint, envelope);
