@@ -170,6 +170,7 @@ final class PackageIT {
         String output = runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
 
         assertTrue(output.contains("trestle.service is masked") && output.contains("\"trestle prepare\""), output);
+        assertFalse(Files.exists(cache.resolveSibling("classes.jsa")), "no temporary node has run");
         assertFalse(Files.exists(cache), "the outdated cache is removed, and no other is trained");
         assertFalse(Files.exists(machine.resolve("var/lib/trestle/cluster")), "no node has run");
         runInside(
