@@ -82,8 +82,9 @@ public final class RawClient implements AutoCloseable {
                         + Base64.getEncoder()
                                 .encodeToString(("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8));
         write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism" + response + "</auth>");
-        if (!await("<success[^>]*>|</failure>").startsWith("<success")) {
-            throw new IOException("the node refused to authenticate " + user);
+        String answer = await("(?s)<success[^>]*>|<failure.*?</failure>");
+        if (!answer.startsWith("<success")) {
+            throw new IOException("the node refused to authenticate " + user + ": " + answer);
         }
         openStream(domain);
         write("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>");

@@ -3,18 +3,13 @@ package org.trestle.deploy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
@@ -44,7 +39,6 @@ final class ReadmeClusterIT {
     private static final Pattern STABLE_LINE = Pattern.compile("(State:|List of peers|Quorum:|Nodes:|\\d+\\.).*");
 
     private final TestResources closing = new TestResources();
-    private final Map<Integer, SystemdContainer> machines = new HashMap<>();
     private Namespaces network;
 
     @TempDir
@@ -59,8 +53,10 @@ final class ReadmeClusterIT {
     void theCommandsFormAClusterThatCarriesStanzasAndMedia() throws Exception {
         Programs.need("ip", "apt", "adduser", "systemd-nspawn");
         network = closing.add(Namespaces.open());
-        for (int node = 1; node <= 3; node++) {
-            boot(node);
+        SystemdMachines machines = closing.add(new SystemdMachines(network, scratch));
+        machines.bootAll();
+        for (int node : SystemdMachines.ALL) {
+            machines.copy(node, ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling(".")));
         }
         String readme = ADDRESS.matcher(Files.readString(Path.of("..", "README.md")))
                 .replaceAll(address -> network.address(Integer.parseInt(address.group(1))));
@@ -77,7 +73,7 @@ final class ReadmeClusterIT {
                         .group();
             }
             for (Matcher node = NODE.matcher(parts.group(2)); node.find(); ) {
-                output = run(Integer.parseInt(node.group(1)), command);
+                output = machines.run(Integer.parseInt(node.group(1)), command);
                 System.out.println(node.group() + "# " + command + "\n" + output);
                 transcript.append(output);
             }
@@ -89,7 +85,7 @@ final class ReadmeClusterIT {
                 expected, output.lines().filter(STABLE_LINE.asMatchPredicate()).toList());
 
         String domain = find("Domain\\s*: (\\S+)", transcript).group(1);
-        run(1, "echo 'her password' | xmpp user add alice@" + domain + " --password-file -");
+        machines.run(1, "echo 'her password' | xmpp user add alice@" + domain + " --password-file -");
         TestClient alice = closing.add(
                 TestClient.login(new InetSocketAddress(network.address(3), 5222), domain, "alice", "her password"));
         String bridge = find("Callbridge\\s*: (\\S+)", transcript).group(1) + "." + domain;
@@ -128,43 +124,6 @@ final class ReadmeClusterIT {
     private static ProbeTarget target(AdvertisedRelays.Service relay) {
         return new ProbeTarget(
                 relay.host(), new InetSocketAddress(relay.host(), relay.port()), ProbeTarget.Protocol.UDP);
-    }
-
-    private void boot(int node) throws IOException, InterruptedException {
-        String name = "node" + node;
-        network.addDockerBridge(node);
-        network.addDefaultRoute(node);
-        Path root = RootOverlay.mount(Files.createDirectory(scratch.resolve(name)), closing);
-        Map<String, String> files = Map.of(
-                "hostname", name + "\n",
-                "hosts", "127.0.0.1 localhost\n127.0.1.1 " + name + "\n",
-                "resolv.conf", "nameserver 127.0.0.1\n");
-        for (Map.Entry<String, String> file : files.entrySet()) {
-            Path path = root.resolve("etc").resolve(file.getKey());
-            Files.deleteIfExists(path); // It may be a link to a file of this host.
-            Files.writeString(path, file.getValue());
-        }
-        Files.deleteIfExists(root.resolve("usr/sbin/policy-rc.d")); // It would keep the package from starting the node.
-        Path debian = ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
-        Files.copy(debian, root.resolve(debian.getFileName()));
-        SystemdContainer machine = SystemdContainer.boot(root, scratch.resolve(name + ".log"), network.path(node));
-        assumeTrue(machine != null, "systemd does not start in a container here");
-        machines.put(node, closing.add(machine));
-    }
-
-    private String run(int node, String command) throws IOException, InterruptedException {
-        Shell.Result result = tryRun(node, command);
-        if (result.exit() != 0) {
-            throw new AssertionError("node" + node + "# " + command + "\n" + result.text()
-                    + tryRun(node, "journalctl --unit trestle --lines 40").text());
-        }
-        return result.text();
-    }
-
-    private Shell.Result tryRun(int node, String command) throws IOException, InterruptedException {
-        List<String> words = new ArrayList<>(machines.get(node).wrapper());
-        words.addAll(List.of("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "sh", "-c", "cd / && " + command));
-        return Shell.tryRun(words.toArray(String[]::new));
     }
 
     private static Matcher find(String regex, CharSequence text) {

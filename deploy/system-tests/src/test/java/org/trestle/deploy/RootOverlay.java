@@ -12,14 +12,15 @@ final class RootOverlay {
     /** Mounts the copy as the subdirectory {@code machine} of an empty directory, until {@code closing} is closed. */
     static Path mount(Path place, TestResources closing) throws IOException, InterruptedException {
         Shell.run("mount", "-t", "tmpfs", "tmpfs", place.toString());
-        closing.add(() -> Shell.run("umount", place.toString()));
+        // A lazy unmount succeeds even if a process is left, so deleting the directory never descends into the copy.
+        closing.add(() -> Shell.run("umount", "--lazy", place.toString()));
         for (String folder : List.of("new", "work", "machine")) {
             Files.createDirectory(place.resolve(folder));
         }
         Path root = place.resolve("machine");
         String layers = "lowerdir=/,upperdir=" + place.resolve("new") + ",workdir=" + place.resolve("work");
         Shell.run("mount", "-t", "overlay", "overlay", "-o", layers, root.toString());
-        closing.add(() -> Shell.run("umount", root.toString()));
+        closing.add(() -> Shell.run("umount", "--lazy", root.toString()));
         return root;
     }
 }

@@ -1,0 +1,103 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Three machines with systemd and Docker's bridge, each on its own copy of this host's files. */
+final class SystemdMachines implements AutoCloseable {
+    static final List<Integer> ALL = List.of(1, 2, 3);
+
+    private record Machine(Path root, SystemdContainer container) {}
+
+    private final Namespaces network;
+    private final Path scratch;
+    private final Map<Integer, Machine> machines = new HashMap<>();
+    private final Map<Integer, TestResources> resources = new HashMap<>();
+
+    SystemdMachines(Namespaces network, Path scratch) {
+        this.network = network;
+        this.scratch = scratch;
+    }
+
+    void bootAll() throws IOException, InterruptedException {
+        for (int node : ALL) {
+            network.addDockerBridge(node);
+            network.addDefaultRoute(node);
+            boot(node);
+        }
+    }
+
+    /** Kills a machine's node without warning, and boots an empty machine with the same name and address. */
+    void wipe(int node) throws IOException, InterruptedException {
+        run(node, "systemctl kill --signal=KILL trestle");
+        resources.remove(node).close();
+        boot(node);
+    }
+
+    private void boot(int node) throws IOException, InterruptedException {
+        String name = "node" + node;
+        TestResources closing = new TestResources();
+        resources.put(node, closing);
+        Path root = RootOverlay.mount(Files.createTempDirectory(scratch, name), closing);
+        Map<String, String> files = Map.of(
+                "hostname", name + "\n",
+                "hosts", "127.0.0.1 localhost\n127.0.1.1 " + name + "\n",
+                "resolv.conf", "nameserver 127.0.0.1\n");
+        for (Map.Entry<String, String> file : files.entrySet()) {
+            Path path = root.resolve("etc").resolve(file.getKey());
+            Files.deleteIfExists(path); // It may be a link to a file of this host.
+            Files.writeString(path, file.getValue());
+        }
+        Files.deleteIfExists(root.resolve("usr/sbin/policy-rc.d")); // It would keep the package from starting the node.
+        SystemdContainer container = SystemdContainer.boot(root, scratch.resolve(name + ".log"), network.path(node));
+        assumeTrue(container != null, "systemd does not start in a container here");
+        machines.put(node, new Machine(root, closing.add(container)));
+    }
+
+    /** Copies a file into the machine's root directory. */
+    void copy(int node, Path file) throws IOException {
+        Files.copy(file, machines.get(node).root().resolve(file.getFileName()));
+    }
+
+    /** Returns the command prefix that runs one more argument as a shell command on the machine. */
+    List<String> shell(int node) {
+        List<String> words = new ArrayList<>(machines.get(node).container().wrapper());
+        words.addAll(List.of("env", "-i", "-C", "/", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "sh", "-c"));
+        return words;
+    }
+
+    /** Runs a shell command that must succeed, and returns its output. */
+    String run(int node, String command) throws IOException, InterruptedException {
+        Shell.Result result = tryRun(node, command);
+        if (result.exit() != 0) {
+            throw new AssertionError("node" + node + "# " + command + "\n" + result.text()
+                    + tryRun(node, "journalctl --unit trestle --lines 40").text());
+        }
+        return result.text();
+    }
+
+    Shell.Result tryRun(int node, String command) throws IOException, InterruptedException {
+        List<String> words = shell(node);
+        words.add(command);
+        return Shell.tryRun(words.toArray(String[]::new));
+    }
+
+    /** Kills the nodes first, because they would take turns to stop. */
+    @Override
+    public void close() throws IOException, InterruptedException {
+        try {
+            for (int node : machines.keySet()) {
+                tryRun(node, "systemctl kill --signal=KILL trestle; systemctl stop trestle");
+            }
+        } finally {
+            resources.values().forEach(TestResources::close);
+        }
+    }
+}
