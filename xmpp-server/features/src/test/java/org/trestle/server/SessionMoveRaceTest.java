@@ -123,6 +123,23 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
+    void aRecoveredNodeDoesNotRerouteItsReplicaFromBeforeTheSessionMovedToIt() throws Exception {
+        String id = enabled(bob);
+        sendDirectly(alice, "read");
+        bob.expectMessage("read");
+        TestCluster.Node standby = cluster.node(2);
+        resumed(bob, 2, id, 1, 0);
+        standby.serve(false);
+        standby.recover();
+
+        Peer next = standby.client("bob", "b");
+        cluster.settleAll();
+        sendDirectly(alice, "new");
+
+        next.expectMessage("new");
+    }
+
+    @Test
     void aSnapshotThatOvertakesItsMoveCanStillBeHandedOver() throws Exception {
         String id = enabled(bob);
         cluster.addNode();

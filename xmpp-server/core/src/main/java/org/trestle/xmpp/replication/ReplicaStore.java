@@ -63,7 +63,7 @@ final class ReplicaStore implements SessionReplicas {
     private final Map<String, NodeId> ended = new ConcurrentHashMap<>();
 
     /**
-     * The sessions that have moved twice since their replica was last changed. Their clients have received counts and
+     * The sessions that have moved twice, or have run here, since their replica was last changed. Their clients have received counts and
      * stanzas that the replica lacks, so it must not be used even if the session comes back to the same node.
      */
     private final Set<String> outdated = ConcurrentHashMap.newKeySet();
@@ -367,6 +367,12 @@ final class ReplicaStore implements SessionReplicas {
         }
         String session = after.session();
         sources.put(session, before.node());
+        if (before.node().equals(cluster.self())
+                && replicas.containsKey(session)
+                && endpoints.get(session) instanceof ClientSession local
+                && local.isResumable()) {
+            outdated.add(session); // The replica is from before the session was restored here.
+        }
         SessionMove move = expected.moveTo(session, before.node());
         if (move == null || cluster.level() < Cluster.LEVEL_VERIFIED_DATA || hasSnapshotAfter(session, move)) {
             return;
