@@ -116,7 +116,7 @@ public final class Campaign {
     }
 
     private static long nextSeed(long previous) {
-        return LongStream.rangeClosed(previous + 1, previous + Theme.PERIOD)
+        return LongStream.rangeClosed(previous + 1, previous + Theme.LONG_PERIOD)
                 .filter(seed -> Theme.of(seed).name().matches(THEMES))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(

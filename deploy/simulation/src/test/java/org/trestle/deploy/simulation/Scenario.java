@@ -107,6 +107,9 @@ final class Scenario {
         await("the peers log in", () -> workload.unsettled().isEmpty(), workload::unsettled);
         workload.subscribe();
         world.timers().advance(POLL_INTERVAL);
+        if (theme == Theme.SLEEPING_DEVICES) {
+            workload.addSleepingDevices();
+        }
         // Otherwise all presence would be so recent that a session gets it again when it moves.
         allNodes.forEach(node -> node.agePresence(DEPARTURE_RETENTION));
         Patches.enableDefects();

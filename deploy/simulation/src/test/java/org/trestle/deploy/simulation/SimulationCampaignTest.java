@@ -89,6 +89,7 @@ class SimulationCampaignTest {
                     CONNECTOR_FORGETS_EARLY,
                     COMPONENT_ACKNOWLEDGED_BEFORE_COMMIT,
                     QUEUE_SWITCHES_EARLY -> Theme.CONNECTOR_FAILOVER;
+            case DEFERRED_PRESENCE_NOT_REPLICATED -> Theme.SLEEPING_DEVICES;
             case OWN_CLOCK_BELIEVED -> Theme.CLOCK_JUMP;
             case STANDBY_IGNORES_SITES,
                     ACKNOWLEDGEMENT_WITHIN_SITE,

@@ -27,9 +27,14 @@ enum Theme {
     CONNECTOR_FAILOVER(Kind.OF_ONE_NODE),
     /** Clocks jump far ahead or back. */
     CLOCK_JUMP(Kind.CLOCK_JUMP),
-    ANYTHING(Kind.OF_ONE_NODE);
+    ANYTHING(Kind.OF_ONE_NODE),
+    /** A node fails long after it has deferred presence for an inactive device. */
+    SLEEPING_DEVICES(Kind.CRASH, Kind.POWER_LOSS);
 
     static final int PERIOD = 16;
+
+    /** {@link #SLEEPING_DEVICES} has few variants, and gets only one seed in this many. */
+    static final int LONG_PERIOD = 64 * PERIOD;
 
     private final List<Kind> firstFaults;
 
@@ -41,8 +46,11 @@ enum Theme {
         this.firstFaults = firstFaults;
     }
 
-    /** Each special theme gets one seed in {@value #PERIOD}. */
+    /** Each other special theme gets one seed in {@value #PERIOD}. */
     static Theme of(long seed) {
+        if (Math.floorMod(seed, LONG_PERIOD) == LONG_PERIOD - 1) {
+            return SLEEPING_DEVICES;
+        }
         return values()[Math.min(Math.floorMod(seed, PERIOD), ANYTHING.ordinal())];
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.deploy.simulation.workload;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,6 +28,7 @@ final class PresenceWorkload {
     private final List<Peer> peers;
     private final List<Client> regulars;
     private final List<Client> visitors = new ArrayList<>();
+    private final List<Client> sleepingDevices = new ArrayList<>();
     private final List<String> accounts;
     private final List<Runnable> changes = new ArrayList<>();
     private final @Nullable Peer component;
@@ -70,7 +72,8 @@ final class PresenceWorkload {
 
     /** Returns the peers, and those devices of the visitor that have not logged out. */
     List<Peer> everybody() {
-        return Stream.concat(peers.stream(), visitors.stream())
+        return Stream.of(peers, visitors, sleepingDevices)
+                .<Peer>flatMap(List::stream)
                 .filter(peer -> !peer.isStopped())
                 .toList();
     }
@@ -111,6 +114,18 @@ final class PresenceWorkload {
         }
         if (sleeper != null) {
             sleeper.setActive(false);
+        }
+    }
+
+    /** Adds devices of the visitor that become inactive and then do nothing, so that the presence of the later ones waits for them. */
+    void addSleepingDevices() {
+        for (String resource : List.of("tablet", "watch", "laptop")) {
+            Client device = Client.unrecorded(
+                    world, cluster, VISITOR, new Client.Login(resource, " resume='true'", true), null);
+            sleepingDevices.add(device);
+            device.start();
+            world.timers().advance(Duration.ofMillis(500));
+            device.setActive(false);
         }
     }
 

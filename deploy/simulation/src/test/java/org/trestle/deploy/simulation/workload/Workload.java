@@ -403,4 +403,9 @@ public final class Workload {
         history.recordArchives(cluster.archives(), owners);
         presence.everybody().forEach(Peer::stop);
     }
+
+    /** See {@link PresenceWorkload#addSleepingDevices}. */
+    public void addSleepingDevices() {
+        presence.addSleepingDevices();
+    }
 }
