@@ -19,6 +19,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
@@ -367,5 +368,30 @@ final class ResentStanzaTest extends ArchiveFixture {
 
         bob.expectMessage("fourth");
         expectUnknownOutcome(bridge);
+    }
+
+    @Test
+    void aFencedNodeDoesNotResendAConnectorsStanzaAheadOfOneThatItDroppedAsADuplicate() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node fenced = cluster.node(1);
+        Peer remote = connector(0);
+        Peer local = connector(1);
+        cluster.settleAll();
+        fenced.dropsFrames = FrameType::isReplication;
+        send(continueAfter(remote, 0), RESOURCE, "first");
+        cluster.settleAll();
+        send(continueAfter(local, 0), RESOURCE, "first");
+        send(local, RESOURCE, "second");
+        cluster.settleAll();
+        cluster.declareLost(fenced);
+        Peer moved = resumed(bob, 2, id, 0, 0);
+
+        fenced.lanes.get(0).execute(() -> fenced.onReturned(fenced.id));
+        cluster.settleAll();
+        send(continueAfter(remote, 0), RESOURCE, "first");
+        send(remote, RESOURCE, "second");
+
+        assertNull(moved.expectMessage("first").child("delay", "urn:xmpp:delay"));
+        moved.expectMessage("second");
     }
 }

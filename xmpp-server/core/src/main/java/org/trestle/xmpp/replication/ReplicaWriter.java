@@ -79,6 +79,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     private boolean isDirty;
     private boolean isStateDirty;
     private boolean hasDeferredPresence;
+    private boolean hasDroppedDuplicate;
 
     ReplicaWriter(ResumableStream stream, SessionReplicator replicator) {
         this.stream = stream;
@@ -195,7 +196,9 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (mode == Mode.AWAITING_REPLICA) {
             return Arrival.IN_ORDER;
         }
-        return filter().record(sequenceId, sequenceNumber);
+        Arrival arrival = filter().record(sequenceId, sequenceNumber);
+        hasDroppedDuplicate |= arrival == Arrival.DUPLICATE;
+        return arrival;
     }
 
     private DuplicateFilter filter() {
@@ -242,11 +245,19 @@ final class ReplicaWriter implements StreamManagementReplication {
         pauseIfTooLarge();
         if (isWriting()) {
             SessionReplica.writeSent(replicator.nextRecord(session), origin, sent);
-            if (origin.sequenceNumber() != 0 && source instanceof Endpoint local && !local.isResumable()) {
+            if (origin.sequenceNumber() != 0 && source instanceof Endpoint local && keepsSoleCopiesOf(local)) {
                 soleCopies.add(new SoleCopy(local, sent.stanza(), origin.sequenceId(), origin.sequenceNumber()));
                 replicator.whenReplicated(session, soleCopies::poll);
             }
         }
+    }
+
+    /**
+     * A dropped duplicate leaves a gap in the sole copies, and the later ones would overtake that stanza after a failure. A
+     * connector resends them all in order.
+     */
+    private boolean keepsSoleCopiesOf(Endpoint sender) {
+        return !sender.isResumable() && !(hasDroppedDuplicate && sender.resendsUnacknowledged());
     }
 
     @Override
