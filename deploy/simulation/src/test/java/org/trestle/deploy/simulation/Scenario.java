@@ -1,5 +1,6 @@
 package org.trestle.deploy.simulation;
 
+import org.trestle.xmpp.policy.SessionLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,9 @@ import org.trestle.deploy.simulation.workload.Workload;
 final class Scenario {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+/** A connection whose peer has vanished keeps its state until the server's ping has timed out. */
+private static final Duration DEAD_PEER_TIMEOUT = SessionLimits.DEFAULT.idleTimeout().plus(SessionLimits.DEFAULT.pingTimeout());
 
     /** A node keeps a contact's departure for this long, for sessions that move to it. */
     private static final Duration DEPARTURE_RETENTION = Duration.ofSeconds(120);
@@ -153,7 +157,7 @@ final class Scenario {
         workload.finish();
         guarantee(faults).check(world::fail, excuse -> excuses.merge(excuse.name(), 1, Integer::sum));
         await(
-                "all queues and budgets are empty",
+                "all queues and budgets are empty", RECOVERY_TIMEOUT.plus(DEAD_PEER_TIMEOUT),
                 () -> leftoversExceptPresence().isEmpty(),
                 this::leftoversExceptPresence);
         await(
@@ -233,7 +237,10 @@ final class Scenario {
     }
 
     private void await(String goal, BooleanSupplier condition, Supplier<List<String>> obstacles) {
-        long deadline = world.nanos() + RECOVERY_TIMEOUT.toNanos();
+        await(goal, RECOVERY_TIMEOUT, condition, obstacles); }
+
+private void await(String goal, Duration timeout, BooleanSupplier condition, Supplier<List<String>> obstacles) {
+long deadline = world.nanos() + timeout.toNanos();
         while (world.problems().isEmpty() && !condition.getAsBoolean()) {
             if (world.nanos() > deadline) {
                 world.fail("timed out until " + goal + ": " + obstacles.get());
