@@ -394,4 +394,16 @@ final class ResentStanzaTest extends ArchiveFixture {
         assertNull(moved.expectMessage("first").child("delay", "urn:xmpp:delay"));
         moved.expectMessage("second");
     }
+
+    @Test
+    void aSessionThatHasMovedGetsAnOvertakenRequest() throws Exception {
+        Peer moved = resumed(bob, 2, enabled(bob), 0, 0);
+        Peer bridge = cluster.node(0).component("cb1");
+        send(continueAfter(bridge, 2), RESOURCE, "third");
+        moved.expectMessage("third");
+
+        sendOvertakenStanzas(bridge);
+
+        moved.expectIq(Iq.Type.SET, "first");
+    }
 }

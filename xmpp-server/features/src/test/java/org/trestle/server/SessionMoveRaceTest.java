@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
@@ -362,8 +364,9 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         chat(from, bob.jid.toString(), "<body>" + body + "</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
     }
 
-    @Test
-    void aStanzaThatFollowsItsRecipientThroughTwoMovesIsNotOvertaken() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStanzaThatFollowsItsRecipientThroughTwoMovesIsNotOvertaken(boolean failsOver) throws Exception {
         String id = enabled(bob);
         cluster.settleAll();
         TestCluster.Node sender = cluster.node(0);
@@ -376,6 +379,9 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         resumed(bob, 2, id, 0, 0);
         cluster.settleAll();
         sender.secondAcks = CompletableFuture.completedFuture(null);
+        if (failsOver) {
+            loseNode(2);
+        }
         Peer moved = resumed(bob, 0, id, 0, 0);
 
         sendDirectly(alice, "second");

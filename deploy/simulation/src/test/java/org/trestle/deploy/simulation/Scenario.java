@@ -1,6 +1,5 @@
 package org.trestle.deploy.simulation;
 
-import org.trestle.xmpp.policy.SessionLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,14 +22,16 @@ import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.deploy.simulation.workload.History;
 import org.trestle.deploy.simulation.workload.PictureRule;
 import org.trestle.deploy.simulation.workload.Workload;
+import org.trestle.xmpp.policy.SessionLimits;
 
 /** One seed: a cluster starts, suffers a few episodes of faults under load, recovers, and is checked. */
 final class Scenario {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-/** A connection whose peer has vanished keeps its state until the server's ping has timed out. */
-private static final Duration DEAD_PEER_TIMEOUT = SessionLimits.DEFAULT.idleTimeout().plus(SessionLimits.DEFAULT.pingTimeout());
+    /** A connection whose peer has vanished keeps its state until the server's ping has timed out. */
+    private static final Duration DEAD_PEER_TIMEOUT =
+            SessionLimits.DEFAULT.idleTimeout().plus(SessionLimits.DEFAULT.pingTimeout());
 
     /** A node keeps a contact's departure for this long, for sessions that move to it. */
     private static final Duration DEPARTURE_RETENTION = Duration.ofSeconds(120);
@@ -157,7 +158,8 @@ private static final Duration DEAD_PEER_TIMEOUT = SessionLimits.DEFAULT.idleTime
         workload.finish();
         guarantee(faults).check(world::fail, excuse -> excuses.merge(excuse.name(), 1, Integer::sum));
         await(
-                "all queues and budgets are empty", RECOVERY_TIMEOUT.plus(DEAD_PEER_TIMEOUT),
+                "all queues and budgets are empty",
+                RECOVERY_TIMEOUT.plus(DEAD_PEER_TIMEOUT),
                 () -> leftoversExceptPresence().isEmpty(),
                 this::leftoversExceptPresence);
         await(
@@ -237,10 +239,11 @@ private static final Duration DEAD_PEER_TIMEOUT = SessionLimits.DEFAULT.idleTime
     }
 
     private void await(String goal, BooleanSupplier condition, Supplier<List<String>> obstacles) {
-        await(goal, RECOVERY_TIMEOUT, condition, obstacles); }
+        await(goal, RECOVERY_TIMEOUT, condition, obstacles);
+    }
 
-private void await(String goal, Duration timeout, BooleanSupplier condition, Supplier<List<String>> obstacles) {
-long deadline = world.nanos() + timeout.toNanos();
+    private void await(String goal, Duration timeout, BooleanSupplier condition, Supplier<List<String>> obstacles) {
+        long deadline = world.nanos() + timeout.toNanos();
         while (world.problems().isEmpty() && !condition.getAsBoolean()) {
             if (world.nanos() > deadline) {
                 world.fail("timed out until " + goal + ": " + obstacles.get());

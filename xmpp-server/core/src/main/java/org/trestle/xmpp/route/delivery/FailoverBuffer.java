@@ -324,11 +324,6 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     }
 
     @Override
-    public void suspended(Binding before, Binding after) {
-        moves.remove(after.session());
-    }
-
-    @Override
     public void moved(Binding before, Binding after) {
         if (!before.waiting() && !before.node().equals(self.get())) {
             moves.add(after.session(), before.node(), after.node(), loop -> release(loop, after));

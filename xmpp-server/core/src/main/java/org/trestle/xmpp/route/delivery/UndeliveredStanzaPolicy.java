@@ -58,7 +58,8 @@ public final class UndeliveredStanzaPolicy {
             return null;
         }
         if (!(recipient instanceof ClientSession session
-                && (session.hasReplacedAnother() || (arrival == Arrival.LATE && !copy && isDirect(envelope))))) {
+                && (session.hasReplacedAnother()
+                        || (arrival == Arrival.LATE && !copy && !session.hasMigrated() && isDirect(envelope))))) {
             return stanza;
         }
         if (stanza instanceof Message message) {
@@ -69,8 +70,8 @@ public final class UndeliveredStanzaPolicy {
     }
 
     /**
-     * Returns whether a stanza has come straight from its sender. That route keeps the order, so a late stanza on it is
-     * resent, and its first copy was handled before the recipient's session began.
+     * Returns whether a stanza has come straight from its sender. That route keeps the order until the recipient moves, so a
+     * late stanza on it is resent, and its first copy was handled before the recipient's session began.
      */
     private static boolean isDirect(Envelope envelope) {
         return envelope.hops() == 0

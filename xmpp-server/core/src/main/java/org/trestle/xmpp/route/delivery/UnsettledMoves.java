@@ -22,7 +22,7 @@ import org.trestle.xmpp.route.bus.FrameType;
  * forwards them, so later stanzas must not go to the session's new node before the forwarded ones have
  * arrived there. The bus's second acknowledgement shows that, however long it takes.
  *
- * <p>The session may move again meanwhile. Its moves therefore settle in their order, and an empty frame to the new node stands
+ * <p>The session may move again or fail over meanwhile. Its moves therefore settle in their order, and an empty frame to the new node stands
  * in for the forwarded ones, so that the next move waits until that node has passed them on too. Thread-safe.
  */
 final class UnsettledMoves {
