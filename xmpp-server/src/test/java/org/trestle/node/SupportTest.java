@@ -114,7 +114,8 @@ final class SupportTest {
         ConsoleCommand<?> bundle = commands.find(List.of("support", "bundle"));
         String json = ApiCommandCall.run(bundle, Map.of(), "admin", ConsoleCommand.Permission.CHANGE)
                 .json();
-        String base64 = json.substring(json.indexOf("base64,") + "base64,".length(), json.lastIndexOf('"'));
+        int start = json.indexOf("base64,") + "base64,".length();
+        String base64 = json.substring(start, json.indexOf('"', start));
         Map<String, String> texts = unpacked(Base64.getDecoder().decode(base64));
 
         assertEquals("index.txt", texts.keySet().iterator().next());
