@@ -401,6 +401,11 @@ public final class TestCluster implements AutoCloseable {
         }
 
         @Override
+        void awaitCurrentEntry() {
+            log.size(); // The log is locked while the nodes apply an entry.
+        }
+
+        @Override
         Node other(NodeId node) {
             return nodes.stream()
                     .filter(candidate -> candidate.id.equals(node))

@@ -97,6 +97,9 @@ abstract class TestNodeBus implements NodeBus {
 
     abstract TestNodeBus other(NodeId node);
 
+    /** Keeps a frame from overtaking the log entry that has caused it. A test that wants that makes a node lag. */
+    abstract void awaitCurrentEntry();
+
     @Override
     public abstract EventExecutor loop();
 
@@ -291,6 +294,7 @@ abstract class TestNodeBus implements NodeBus {
         long waiting = inFlightBytes.addAndGet(size);
         EventLoop lane = target.lanes.get(Math.floorMod(Thread.currentThread().hashCode(), 2));
         target.arriving(() -> lane.execute(() -> {
+            target.awaitCurrentEntry();
             if (!target.dead) {
                 target.receiver.accept(id, frame);
                 onArrival.run();
