@@ -139,6 +139,34 @@ final class ResentStanzaTest extends ArchiveFixture {
     }
 
     @Test
+    void stanzasWaitOnANodeThatHasNotAppliedItsOwnLogin() throws Exception {
+        enabled(bob);
+        alice.send(iq(Iq.Type.RESULT, "unacknowledged"));
+        bob.expectIq(Iq.Type.RESULT, "unacknowledged");
+        cluster.log().lag(cluster.node(2).id, true);
+        FutureTask<Peer> login = new FutureTask<>(() -> cluster.node(2).client("bob", "b"));
+        new Thread(login).start();
+        bob.ended();
+        cluster.settleAll();
+        alice.send(iq(Iq.Type.RESULT, "direct"));
+        send(alice, RESOURCE, "message");
+        cluster.settleAll();
+
+        cluster.log().lag(cluster.node(2).id, false);
+
+        Peer next = login.get();
+        List<Stanza> received = List.of(next.expect(), next.expect(), next.expect());
+        assertEquals(
+                List.of("direct", "unacknowledged"),
+                received.stream()
+                        .filter(Iq.class::isInstance)
+                        .map(Stanza::id)
+                        .sorted()
+                        .toList());
+        assertEquals(List.of(), errorsOf(alice));
+    }
+
+    @Test
     void theUnacknowledgedBacklogOfAReplacedSessionDoesNotFollowItsSuccessorsStanzas() throws Exception {
         enabled(alice);
         cluster.settleAll();

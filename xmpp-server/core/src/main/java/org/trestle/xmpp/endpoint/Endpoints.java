@@ -1,5 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import io.netty.channel.EventLoop;
 import java.util.Collection;
 import java.util.HashSet;
@@ -12,6 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.jid.FullJid;
 
 /**
  * This node's endpoints (client sessions and component connections), indexed by the ID that they have in the cluster's
@@ -26,6 +30,7 @@ public final class Endpoints {
     private final Map<EventLoop, EndpointChecks> checks = new ConcurrentHashMap<>();
     private final Set<Endpoint> components = ConcurrentHashMap.newKeySet();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
+    private final Multiset<String> beingBound = ConcurrentHashMultiset.create();
     private final AtomicLong modificationCount = new AtomicLong();
     private final Consumer<Endpoint> removed;
     private final StanzaTap tap = new StanzaTap();
@@ -84,6 +89,20 @@ public final class Endpoints {
     /** Returns whether the session is migrating here and has not been registered yet. */
     public boolean isExpected(String id) {
         return expected.contains(id) && !byId.containsKey(id);
+    }
+
+    /** Records that this node has submitted a binding for a full JID, or has learned the outcome. */
+    public void setBeingBound(FullJid jid, boolean on) {
+        if (on) {
+            beingBound.add(jid.toString());
+        } else {
+            beingBound.remove(jid.toString());
+        }
+    }
+
+    /** Returns whether a login on this node may have replaced a session in a log entry that this node has not applied. */
+    public boolean isBeingReplaced(Binding session) {
+        return beingBound.contains(session.account() + '/' + session.resource());
     }
 
     /** Unregisters an endpoint. Runs on the endpoint's event loop. */

@@ -20,7 +20,7 @@ public interface FailoverRouting {
 
     /**
      * Routes the stanzas that were buffered for a migrating session. Called when the session has been registered on
-     * this node, and when its migration has failed.
+     * this node, and when its migration or replacement has failed.
      */
     void releaseBuffered(Binding session);
 

@@ -25,6 +25,7 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
@@ -36,7 +37,7 @@ import org.trestle.xmpp.session.FailoverRouting;
  * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop buffers its
  * own stanzas and later releases them in their original order. If the client does not resume soon, the standby node
  * adopts the session and receives the buffered stanzas. New stanzas also wait here during an
- * {@linkplain UnsettledMoves unsettled move}.
+ * {@linkplain UnsettledMoves unsettled move}, and forwarded ones while a login on this node replaces their session.
  */
 public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     /** The buffer limit of one event loop. */
@@ -94,7 +95,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final Supplier<NodeId> self;
     private final UnsettledMoves moves;
     private final SessionMemoryBudgets memory;
-    private final Predicate<String> isIncoming;
+    private final Endpoints endpoints;
     private final Function<Jid, List<Jid>> sendersOf;
     private final JidPriorityClassifier priorities;
     private final Listener listener;
@@ -115,7 +116,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         this.bus = dependencies.cluster().bus();
         this.self = dependencies.cluster()::self;
         this.moves = new UnsettledMoves(bus, dependencies.endpoints()::loops, self);
-        this.isIncoming = dependencies.endpoints()::isExpected;
+        this.endpoints = dependencies.endpoints();
         this.sendersOf = sendersOf;
         this.listener = listener;
         this.timers = dependencies.timers();
@@ -134,7 +135,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             bus.returnFramesNow(); // Reroute the older stanzas that the node bus could not deliver first.
         }
         boolean mustWait = to.waiting()
-                || (mayBeArriving && isIncoming.test(to.session()))
+                || (mayBeArriving && isIncoming(to, envelope))
                 || (envelope.hops() == 0 && moves.delays(to.session()));
         if (!mustWait && buffersByLoop.isEmpty()) {
             return false;
@@ -202,10 +203,20 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         }
         loopBuffer.bySession.put(to.session(), queue);
         buffersByLoop.put(loop, loopBuffer);
-        if (!isStillWaiting(to)) {
+        if (!isStillWaiting(to, envelope)) {
             loop.execute(() -> release(loop, to));
         }
         return true;
+    }
+
+    /**
+     * Returns whether a stanza's recipient is about to appear on this node, by a move or a new login. The previous session's node can
+     * apply that login first, and would return the stanza until it exceeds the hop limit. A stanza that comes straight from its sender
+     * is still forwarded once, because the login may fail.
+     */
+    private boolean isIncoming(Binding to, Envelope envelope) {
+        return endpoints.isExpected(to.session())
+                || (envelope.hops() > 1 && !to.node().equals(self.get()) && endpoints.isBeingReplaced(to));
     }
 
     /** Ends a session that would miss a stanza unnoticed, as a full queue does on its node. Its client logs in again. */
@@ -224,11 +235,11 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
      * Returns whether the session is still failing over, according to the current directory. A new queue needs this
      * check: if the session moved just before the queue was created, no later event would deliver the queued stanzas.
      */
-    private boolean isStillWaiting(Binding read) {
+    private boolean isStillWaiting(Binding read, Envelope envelope) {
         Binding now = directory.binding(read.account(), read.resource());
         return now != null
                 && now.session().equals(read.session())
-                && (now.waiting() || (now.node().equals(read.node()) && isIncoming.test(read.session())));
+                && (now.waiting() || (now.node().equals(read.node()) && isIncoming(read, envelope)));
     }
 
     /**

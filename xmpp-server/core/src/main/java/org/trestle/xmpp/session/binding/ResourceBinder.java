@@ -271,6 +271,7 @@ final class ResourceBinder {
             session.guardOrderAfterRebind(previous.waiting() || !previous.node().equals(cluster.self()));
         }
         sessions.register(session);
+        endpoints.setBeingBound(jid, true);
         CompletionStage<Optional<Binding>> bound = claim.policy == ConflictPolicy.REPLACE
                 ? directory
                         .bind(account, jid.resource(), session.id(), SessionAvailabilityCodec.connected())
@@ -278,6 +279,7 @@ final class ResourceBinder {
                 : directory.bindFree(
                         account, jid.resource(), session.id(), SessionAvailabilityCodec.connected(), replaceable);
         bound.whenComplete((binding, failed) -> session.onLoop(() -> {
+            stopBuffering(jid);
             if (failed != null
                     || session.isClosed()
                     || claim.stream.hasEnded()
@@ -294,6 +296,15 @@ final class ResourceBinder {
                 claim.result.complete(new BindResult.Bound(jid, session));
             }
         }));
+    }
+
+    /** Releases the stanzas that have waited for the outcome of a binding. If it has failed, they go to the previous session. */
+    private void stopBuffering(FullJid jid) {
+        endpoints.setBeingBound(jid, false);
+        Binding now = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
+        if (now != null && !now.node().equals(cluster.self())) {
+            sessions.sessionContext().failover().releaseBuffered(now);
+        }
     }
 
     /**
