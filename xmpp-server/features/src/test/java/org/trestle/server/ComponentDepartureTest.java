@@ -277,4 +277,22 @@ final class ComponentDepartureTest extends PictureFixture {
         pass(2);
         awaitAvailable(bridge, Map.of(bob.jid, "current"));
     }
+
+    @Test
+    void aSubscribersProbeDoesNotRevealAnUnavailableSession() throws Exception {
+        Peer subscriber = cluster.node(2).component("cb2");
+        subscribe(subscriber, alice);
+        status(alice, "here");
+        Presence probe = Presence.of(Presence.Type.PROBE, null, alice.jid);
+        received(subscriber).clear();
+        send(subscriber, probe);
+        awaitAvailable(subscriber, Map.of(alice.jid, "here"));
+        send(alice, Presence.of(Presence.Type.UNAVAILABLE, null, null));
+        awaitAvailable(subscriber, Map.of());
+        received(subscriber).clear();
+
+        send(subscriber, probe);
+
+        assertEquals(List.of(), received(subscriber));
+    }
 }

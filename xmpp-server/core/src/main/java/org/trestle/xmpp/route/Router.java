@@ -509,6 +509,11 @@ public final class Router implements StanzaRouter {
         Binding binding = directory.binding(to.bareJid().toString(), to.resource());
         if (binding == null || binding.session().equals(excludedEndpoint)) {
             routeToUnboundResource(to, envelope, excludedEndpoint);
+        } else if (isProbeOfPeer(envelope)) {
+            delivery.deliverTo(
+                    binding,
+                    RecipientSelectionMode.EACH,
+                    envelope.with(envelope.stanza().withTo(to.bareJid())));
         } else if (!delivery.deliverTo(binding, RecipientSelectionMode.ADDRESS, envelope)) {
             if (delivery.isLocal(binding.node())) {
                 routeToUnboundResource(to, envelope, binding.session());
@@ -520,6 +525,17 @@ public final class Router implements StanzaRouter {
             carbons.received(
                     to.bareJid(), message, envelope, other -> other.session().equals(receiver));
         }
+    }
+
+    /**
+     * A session answers a probe of its full JID even while it is unavailable, which reveals that it is connected. Only the server may ask
+     * that, to correct late presence, so a peer's probe reaches the session with the bare JID.
+     */
+    private static boolean isProbeOfPeer(Envelope envelope) {
+        return envelope.stanza() instanceof Presence presence
+                && presence.type() == Presence.Type.PROBE
+                && envelope.hops() == 0
+                && envelope.source() != null;
     }
 
     /**
