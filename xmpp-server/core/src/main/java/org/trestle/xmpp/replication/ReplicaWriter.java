@@ -196,6 +196,9 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (mode == Mode.AWAITING_REPLICA) {
             return Arrival.IN_ORDER;
         }
+        if (filter().mayHaveForgottenSender(sequenceId, session.context().nanos())) {
+            return Arrival.UNKNOWN;
+        }
         Arrival arrival = filter().record(sequenceId, sequenceNumber);
         hasDroppedDuplicate |= arrival == Arrival.DUPLICATE;
         return arrival;

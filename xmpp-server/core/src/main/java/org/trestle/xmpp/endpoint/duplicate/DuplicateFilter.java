@@ -131,6 +131,14 @@ public final class DuplicateFilter {
         return numbers != null && !numbers.presumesReceived() && numbers.hasForgotten(number);
     }
 
+    /**
+     * Returns whether the filter cannot tell this sender from a recent one that it has forgotten entirely. The caller must then treat the stanza
+     * as {@link Arrival#UNKNOWN} without recording it, because the sender's next stanza may be a duplicate too.
+     */
+    public boolean mayHaveForgottenSender(String sender, long nanos) {
+        return evicted.hasDiscardedRecentSender(nanos) && numbersOf(sender) == null;
+    }
+
     /** Returns an estimate of the heap that the filter holds, in bytes. */
     public long footprint() {
         return ((long) bySender.size() + inherited.size()) * SENDER_BYTES + numberBytes + evicted.footprint();

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.transport.TransportLimits;
 import org.trestle.protocol.stanza.StanzaCodec;
@@ -200,5 +201,31 @@ final class DuplicateFilterTest {
         ByteBuf out = Unpooled.buffer();
         filter.write(out);
         return DuplicateFilter.read(out);
+    }
+
+    @Test
+    void unknownSendersAreInDoubtWhileADiscardedOneMayResend() {
+        DuplicateFilter filter = filterAfterManySenders(0);
+
+        assertTrue(filter.mayHaveForgottenSender("s0", 0));
+        assertFalse(filter.mayHaveForgottenSender("s20000", 0));
+        assertFalse(
+                filter.mayHaveForgottenSender("s0", TimeUnit.SECONDS.toNanos(EvictedSenders.RESEND_WINDOW_SECONDS)));
+    }
+
+    @Test
+    void sendersThatComeAndGoOverHoursCauseNoDoubt() {
+        DuplicateFilter filter = filterAfterManySenders(TimeUnit.MILLISECONDS.toNanos(100));
+
+        assertFalse(filter.mayHaveForgottenSender("new", TimeUnit.MINUTES.toNanos(72)));
+    }
+
+    private static DuplicateFilter filterAfterManySenders(long intervalNanos) {
+        DuplicateFilter filter = new DuplicateFilter();
+        for (int i = 0; i <= DuplicateFilter.MAX_SENDERS + EvictedSenders.MAX_SENDERS; i++) {
+            assertFalse(filter.mayHaveForgottenSender("s" + i, i * intervalNanos));
+            filter.record("s" + i, 1);
+        }
+        return filter;
     }
 }
