@@ -3,20 +3,18 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamError;
 
-/** Exceeding what a node remembers of presence and rosters causes a resynchronization, an error or a warning. */
+/** Exceeding what a node remembers of presence and rosters causes a resynchronization or an error. */
 final class PresenceOverflowTest extends PictureFixture {
     @Test
     void aSessionThatHasMissedTooManyRosterChangesMustLogInAgain() throws Exception {
@@ -68,7 +66,7 @@ final class PresenceOverflowTest extends PictureFixture {
     }
 
     @Test
-    void aBridgeThatReconnectsAfterTooManyDeparturesIsReported() throws Exception {
+    void aBridgeThatReconnectsAfterTooManyDeparturesGetsAnError() throws Exception {
         Peer bridge = cluster.node(0).component("cb1");
         Peer sender = cluster.node(0).component("cb2");
         pass(3);
@@ -78,21 +76,51 @@ final class PresenceOverflowTest extends PictureFixture {
                 bridge.expectPresence(type, sender.jid);
             }
         }
-        Logger log = (Logger) LoggerFactory.getLogger("org.trestle.xmpp.route.delivery.ComponentDepartureAnnouncer");
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        log.addAppender(lines);
-        try {
-            bridge.breakConnection();
-            cluster.node(0).component("cb1");
-            pass(3);
-        } finally {
-            log.detachAppender(lines);
+
+        bridge.breakConnection();
+        Peer next = cluster.node(0).component("cb1");
+        pass(3);
+
+        awaitError(next, "missed more departures");
+    }
+
+    private void awaitError(Peer peer, String text) throws Exception {
+        TestCluster.awaitCondition(
+                "an error says: " + text,
+                () -> received(peer).stream()
+                        .anyMatch(each -> each.isError() && each.content().xml().contains(text)));
+    }
+
+    @Test
+    void aBridgeWhoseResultsDidNotFitIntoItsQueueGetsAnError() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        Peer sender = cluster.node(0).component("cb2");
+        bridge.breakConnection();
+        cluster.settleAll();
+        Element large =
+                Element.of("act", "urn:example").text("x".repeat(200_000)).build();
+        Iq result = Iq.of(Iq.Type.RESULT, null, bridge.jid, "large", large);
+        for (int i = 0; i < 180; i++) {
+            sender.send(result);
         }
-        assertTrue(lines.list
-                .get(0)
-                .getFormattedMessage()
-                .contains(bridge.jid + " has reconnected after more departures"));
+        cluster.settleAll();
+
+        Peer next = cluster.node(0).component("cb1");
+        next.expectIq(Iq.Type.RESULT, "large");
+        cluster.settleAll();
+        pass(2);
+
+        awaitError(next, "repeat the unanswered requests");
+    }
+
+    @Test
+    void directedPresenceForAUserThatCannotBeTrackedIsRefused() throws Exception {
+        restartWithoutMemoryForPresence();
+
+        send(alice, presence(Presence.Type.AVAILABLE, bob.jid, "here"));
+
+        awaitError(alice, "cannot track more presence");
+        assertEquals(Map.of(), available(bob));
     }
 
     private void restartWithoutMemoryForPresence() throws Exception {

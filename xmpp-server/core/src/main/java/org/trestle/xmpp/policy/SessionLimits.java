@@ -10,8 +10,7 @@ import java.time.Duration;
  * @param maxDirected the recipients of one session's directed presence; presence to further addresses is bounced
  * @param maxExcessBytes the bytes that are still written to a stream after it has become unwritable; further stanzas are
  *     bounced. This must be less than the stream's own limit (maxWaiting), which would close it
- * @param maxTrackedPresences the senders whose presence is tracked for one recipient; further presence is delivered but not
- *     tracked
+ * @param maxTrackedPresences the senders whose presence is tracked for one recipient; further presence is refused
  * @param maxPause the longest continuous pause of a sender with slow recipients; afterwards its stanzas for them are queued
  *     up to {@code maxExcessBytes} or bounced
  * @param slowReaderTimeout how long a peer may leave its stream unread before it is disconnected

@@ -8,6 +8,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
@@ -82,6 +83,9 @@ final class ComponentQueue {
     private boolean isAdvancing;
     private boolean hasAwaitedReconnect;
 
+    /** Whether a stanza that cannot be returned was discarded, and the component has yet to be told. */
+    private boolean hasUnreportedLoss;
+
     ComponentQueue(String domain, EventExecutor loop, Services services) {
         this.domain = domain;
         this.loop = loop;
@@ -101,10 +105,15 @@ final class ComponentQueue {
             }
         } else if (services.connections.of(domain).isEmpty()) {
             services.connections.recordBounced(domain);
-            services.bounces.bounce(envelope, StanzaBouncer.COMPONENT_DISCONNECTED);
+            refuse(envelope, StanzaBouncer.COMPONENT_DISCONNECTED);
         } else {
-            services.bounces.bounce(envelope, StanzaBouncer.QUEUE_FULL);
+            refuse(envelope, StanzaBouncer.QUEUE_FULL);
         }
+    }
+
+    private void refuse(Envelope envelope, StanzaError noRoom) {
+        hasUnreportedLoss |= envelope.mustArrive();
+        services.bounces.bounce(envelope, noRoom);
     }
 
     /** Sends the stanzas that need not wait any longer. It is called whenever that may have changed. */
@@ -142,7 +151,7 @@ final class ComponentQueue {
                 return false;
             }
             if (!services.transfers.admits(connection, next.envelope)) {
-                services.bounces.bounce(release(unsent.remove()), StanzaBouncer.QUEUE_FULL);
+                refuse(release(unsent.remove()), StanzaBouncer.QUEUE_FULL);
                 return true;
             }
             if (send(connection)) {
@@ -262,7 +271,14 @@ final class ComponentQueue {
             }
         }
         advance();
-        if (!unconfirmed.isEmpty() || !unsent.isEmpty()) {
+        if (hasUnreportedLoss && bytes < MAX_BYTES) {
+            hasUnreportedLoss = false;
+            add(
+                    StanzaBouncer.lossNotice(
+                            domain,
+                            "results, errors or unavailable presence for this component were discarded because too much was queued; repeat the unanswered requests, and ping the participants"));
+        }
+        if (!unconfirmed.isEmpty() || !unsent.isEmpty() || hasUnreportedLoss) {
             return false;
         }
         endTransfer();

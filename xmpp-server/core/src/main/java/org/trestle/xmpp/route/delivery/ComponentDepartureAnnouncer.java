@@ -116,6 +116,9 @@ final class ComponentDepartureAnnouncer {
         if (active != null) {
             recent.recentFor(domain, ConnectorSessions.isConnector(active)).forEach(router);
             if (recent.takeOverflow(domain)) {
+                router.accept(StanzaBouncer.lossNotice(
+                        domain,
+                        "this component may have missed more departures than the server keeps; ping the participants"));
                 LOG.warn(
                         "component={} has reconnected after more departures than a node keeps, and may still show users who have left; restart it if it does",
                         domain);

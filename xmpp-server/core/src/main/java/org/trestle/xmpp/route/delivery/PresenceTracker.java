@@ -59,7 +59,7 @@ import org.trestle.xmpp.session.PresenceSender;
 public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public static final StanzaError TOO_MANY_SENDERS = StanzaError.of(
             StanzaError.Condition.RESOURCE_CONSTRAINT,
-            "the server cannot track more presence for this component; send unavailable presence for unused addresses");
+            "the server cannot track more presence for this recipient; send unavailable presence for unused addresses");
 
     /** The presence that sessions get because of their subscriptions. */
     public interface Broadcasts {
@@ -206,22 +206,27 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     /**
-     * Returns whether an available presence must be refused because it cannot be tracked. That requires three
-     * conditions: the sender is anonymous, its presence is already tracked for several recipients, and the
-     * {@link DeliveredPresenceIndex} has no room for another entry.
+     * Returns whether an available presence must be refused because it cannot be tracked. A component learns of a
+     * departure without an entry, so only an anonymous sender with several entries is refused for it.
      */
     boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        if (envelope.priority() != Priority.ANONYMOUS
-                || from == null
-                || to == null
-                || from.equals(endpoint.address())) {
+        if (from == null || to == null || from.equals(endpoint.address())) {
             return false;
         }
         PresenceSenderIdentity sender = senderOf(from, envelope);
-        return !ledger.hasFewEntries(sender)
-                && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS, payerOf(presence, envelope));
+        boolean needsEntry = (envelope.priority() == Priority.ANONYMOUS && !ledger.hasFewEntries(sender))
+                || (endpoint instanceof ClientSession session
+                        && !isFromRemoteUser(from, envelope)
+                        && !followsContact(session, from));
+        return needsEntry
+                && !ledger.admits(sender, watcher(endpoint, to), envelope.priority(), payerOf(presence, envelope));
+    }
+
+    private boolean followsContact(ClientSession session, Jid contact) {
+        Binding sender = binding(contact);
+        return sender != null && broadcasts().announcesEndOf(sender, session);
     }
 
     /** Records a stanza for a component on its sender's event loop. Returns false if it is presence whose end could not be announced. */
@@ -431,6 +436,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             Supplier<Principal> payer) {
         if (!ledger.add(from, watcher, sender, payer)) {
             meters.untracked();
+            if (endpoints.get(watcher.audience()) instanceof ClientSession session) {
+                session.runLater(() -> reportUntracked(from.jid(), session));
+            }
             return false;
         }
         if (!exists(from)) {
@@ -444,6 +452,14 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             verify(List.of(from));
         }
         return true;
+    }
+
+    /** Tells a session that it would not learn of a sender's end. A client shows the sender of a presence error as unavailable. */
+    private void reportUntracked(Jid from, ClientSession session) {
+        if (!followsContact(session, from)) {
+            session.deliver(
+                    Presence.of(Presence.Type.ERROR, from, session.address(), TOO_MANY_SENDERS.element()), null);
+        }
     }
 
     /** Tracks presence that another node has already delivered, and that therefore cannot be refused to its sender. */

@@ -3,11 +3,14 @@ package org.trestle.xmpp.route.delivery;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RouteMeters;
@@ -75,6 +78,16 @@ public final class StanzaBouncer {
             router.accept(new Envelope(
                     reply, null, 0, number == 0 ? "" : StanzaOrigin.refusalOf(envelope.session()), number));
         }
+    }
+
+    /**
+     * Returns the error that tells a component what it has missed because of a limit. Its stream is not ended instead, because that
+     * would let any user interrupt its calls.
+     */
+    public static Envelope lossNotice(String component, String text) {
+        Jid server = Jid.of(component.substring(component.indexOf('.') + 1));
+        Element error = StanzaError.of(Condition.RESOURCE_CONSTRAINT, text).element();
+        return new Envelope(Message.of(Message.Type.ERROR, server, Jid.of(component), error), null, 0);
     }
 
     /** An error for a stanza that is routed again after a failure must not claim that the stanza had no effect. */

@@ -274,7 +274,8 @@ public final class StanzaDispatcher {
         if (presence != null
                 && presence.type() == Presence.Type.AVAILABLE
                 && presenceTracker.refuses(presence, envelope, endpoint)) {
-            refuse(endpoint, envelope);
+            skipped(endpoint, envelope);
+            bounces.bounce(envelope, PresenceTracker.TOO_MANY_SENDERS);
             return;
         }
         boolean wasAvailable = presence != null
