@@ -111,6 +111,28 @@ final class FederationFailoverTest {
     }
 
     @Test
+    void aRecipientOfDirectedPresenceLearnsOfADepartureAfterTheLinkHasLostItsQueue() throws Exception {
+        try (Wire carol = a.client(2, "carol");
+                Wire bob = b.available(2, "bob")) {
+            connectFirstNodes(bob);
+            carol.send("<presence to='bob@b.test/r'><status>joined</status></presence>");
+            bob.until("joined");
+
+            a.crash(1);
+            a.lose(0);
+            a.cluster.declareLost(a.cluster.node(1));
+            TestCluster.awaitCondition(
+                    "the repair has claimed the link",
+                    () -> !a.status(2).links().isEmpty());
+            carol.abort();
+
+            String received =
+                    bob.until("^.*from=.carol@a.test/r.[^>]*type=.unavailable").group();
+            assertFalse(received.contains("presence-record"), received);
+        }
+    }
+
+    @Test
     void remotePresenceThatANodeResendsLateIsFollowedByTheCurrentOne() throws Exception {
         try (Wire alice = a.available(0, "alice");
                 Wire bob = b.available(2, "bob")) {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -40,6 +41,13 @@ public interface FederationGateway {
 
     /** The prefix of the session ID of a user of another server. No other session ID contains a colon. */
     String SESSION_PREFIX = "remote:";
+
+    /** The ID of an available presence that a link records without sending it, because the other server already has one. */
+    String PRESENCE_RECORD_ID = "urn:trestle:presence-record";
+
+    static boolean isPresenceRecord(Stanza stanza) {
+        return stanza instanceof Presence && PRESENCE_RECORD_ID.equals(stanza.id());
+    }
 
     /** Returns whether a session ID, such as that of a room occupant, belongs to a user of another server. */
     static boolean isRemoteSession(String session) {

@@ -106,7 +106,7 @@ public final class PresenceBroadcaster
         this.repairer = new PresenceCacheRepairer(cluster, cache, sender, (jid, session) -> end(jid, session, false));
         this.writer = new CachedPresenceWriter(
                 cluster, cache, this::sequence, watchers, repairer, audience, blocks, tracker, meters, router);
-        this.remote = new RemotePresenceRepeater(cache, watchers, audience, blocks, router);
+        this.remote = new RemotePresenceRepeater(dependencies, cache, watchers, audience, blocks, router);
         this.newSubscribers = new NewSubscriberTracker(dependencies.endpoints(), dependencies.timers());
         this.earlierChanges = new EarlierChangesQuery(cluster, dependencies.timers(), this::recentChanges);
         this.registrations = List.of(directory.listen(this), cluster.onServing(repairer::onServingChanged));

@@ -2,6 +2,7 @@ package org.trestle.xmpp.route.presence;
 
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -9,22 +10,29 @@ import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
  * Brings another server up to date after its link has lost the queue, and with it the record of who has whose presence. The recipients follow from
- * the rosters. Each node repeats the presence of its own sessions, and all departures that it has cached. The caller serializes all calls.
+ * the rosters and the sessions' directed presence. Each node repeats the presence of its own sessions, and all departures that it has cached. The caller serializes all calls.
  */
 final class RemotePresenceRepeater {
     /** Within this time, each session of a failed node has continued on another one, or has ended. */
     private static final int FAILOVER_TICKS = 60;
 
+    private final RouterDependencies dependencies;
     private final PresenceCache cache;
     private final PresenceFanOut watchers;
     private final PresenceAudience audience;
@@ -38,11 +46,13 @@ final class RemotePresenceRepeater {
     private long repeatedUpTo;
 
     RemotePresenceRepeater(
+            RouterDependencies dependencies,
             PresenceCache cache,
             PresenceFanOut watchers,
             PresenceAudience audience,
             BiPredicate<Jid, Jid> blocks,
             Consumer<Envelope> router) {
+        this.dependencies = dependencies;
         this.cache = cache;
         this.watchers = watchers;
         this.audience = audience;
@@ -56,7 +66,9 @@ final class RemotePresenceRepeater {
 
     void onMovedHere(ClientSession session) {
         if (!repairing.isEmpty()) {
-            repeatPresence(session, Set.copyOf(repairing.keySet()));
+            Set<String> domains = Set.copyOf(repairing.keySet());
+            repeatPresence(session, domains);
+            restoreDirectedPresence(session, domains);
         }
     }
 
@@ -67,6 +79,11 @@ final class RemotePresenceRepeater {
             requested.clear();
             domains.forEach(domain -> repairing.put(domain, FAILOVER_TICKS));
             watchers.all().forEach(watcher -> repeatPresence(watcher.session(), domains));
+            for (Endpoint each : dependencies.endpoints().all()) {
+                if (each instanceof ClientSession session) {
+                    restoreDirectedPresence(session, domains);
+                }
+            }
             repeatedUpTo = 0;
         }
         if (!repairing.isEmpty()) {
@@ -83,6 +100,27 @@ final class RemotePresenceRepeater {
         FullJid jid = session.address();
         session.runLater(() -> subscribers(jid, domains)
                 .forEach(each -> session.handleProbe(Presence.of(Presence.Type.PROBE, each, jid), null)));
+    }
+
+    /**
+     * Makes the link announce a session's end to remote rooms and other recipients of its directed presence. That presence is not
+     * sent again, because its content is unknown, and a room could take it for a join.
+     */
+    private void restoreDirectedPresence(ClientSession session, Set<String> domains) {
+        if (dependencies.cluster().level() < Cluster.LEVEL_READ_CONDITIONS
+                || session.priority() == Priority.ANONYMOUS) {
+            return;
+        }
+        Presence record = new Presence(
+                Presence.Type.AVAILABLE,
+                null,
+                session.address(),
+                FederationGateway.PRESENCE_RECORD_ID,
+                null,
+                Payload.EMPTY);
+        session.runLater(() -> List.copyOf(session.presenceState().directed()).stream()
+                .filter(to -> domains.contains(to.domain()))
+                .forEach(to -> session.context().router().route(record.withTo(to), null)));
     }
 
     private void repeatDeparture(PresenceChange departure, Set<String> domains) {

@@ -21,6 +21,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
@@ -57,6 +58,7 @@ final class LinkSender {
     private boolean stopped;
     private boolean handingOver;
     private boolean handedOver;
+    private boolean hasUnreplicatedRecords;
 
     /**
      * @param keptAlive whether the link must be connected even while its queue is empty
@@ -80,15 +82,21 @@ final class LinkSender {
     }
 
     void append(QueuedStanza stanza) {
-        boolean mayBeDuplicate = queue.hasForgotten(stanza);
-        if (!queue.record(stanza)) {
+        if (FederationGateway.isPresenceRecord(stanza.stanza())) {
+            hasUnreplicatedRecords |= queue.presences().restore(stanza.stanza());
+            return;
+        }
+        boolean isOfForgottenSender = queue.mayHaveForgottenSender(stanza, services.federation.nanos());
+        boolean mayBeDuplicate = isOfForgottenSender || queue.hasForgotten(stanza);
+        if (!isOfForgottenSender && !queue.record(stanza)) {
             services.federation.meters().count(Event.DUPLICATE_DROPPED);
         } else if (mayBeDuplicate && isExecutedOrShown(stanza.stanza())) {
             services.bounce(stanza, OutboundLinkDependencies.TOO_LATE);
         } else if (failure != null && !failure.kind().isTemporary() && retry != null) {
             services.bounce(stanza, error(failure));
         } else if (!queue.isEndOfPresence(stanza)
-                && !services.admits(stanza, queue.stanzas().bytes())) {
+                && !(services.admits(stanza, queue.stanzas().bytes())
+                        && (stanza.isFromLog() || queue.presences().admits(stanza.stanza())))) {
             services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
             progress.bounced(1);
         } else {
@@ -349,7 +357,12 @@ final class LinkSender {
             replicator.trim(count);
             replicator.startStream(null);
         }
-        if (!hasConnected && queue.stanzas().isEmpty() && !queue.presences().isEmpty()) {
+        // An idle link that was taken over has not connected either, but the other server has its presence.
+        boolean hasGivenUp = count > 0 || !services.federation.connections().allows(pair.remote());
+        if (hasGivenUp
+                && !hasConnected
+                && queue.stanzas().isEmpty()
+                && !queue.presences().isEmpty()) {
             queue.presences().clear();
             replicator.resynchronize();
         }
@@ -399,6 +412,10 @@ final class LinkSender {
      * serving.
      */
     void tick(long now) {
+        if (hasUnreplicatedRecords) {
+            hasUnreplicatedRecords = false;
+            replicator.resynchronize();
+        }
         replicator.tick();
         latePresence.tick();
         progress.tick(isConnected(), now);

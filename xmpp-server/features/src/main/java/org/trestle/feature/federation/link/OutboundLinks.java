@@ -260,6 +260,9 @@ public final class OutboundLinks implements FederationGateway {
         if (isTooLarge(stanza)) {
             return TOO_LARGE;
         }
+        if (source != null && FederationGateway.isPresenceRecord(stanza)) {
+            return StanzaError.of(StanzaError.Condition.BAD_REQUEST, "this ID is reserved; use another one");
+        }
         int bytes = stanza.footprint();
         Principal payer = services.payerOf(stanza);
         // Unavailable presence may exceed its sender's share; see OutboundQueue.isEndOfPresence.

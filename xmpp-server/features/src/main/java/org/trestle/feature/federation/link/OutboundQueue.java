@@ -86,6 +86,13 @@ final class OutboundQueue {
                         Objects.requireNonNullElse(stanza.originalSequenceId(), stanza.sequenceId()), stanza.number());
     }
 
+    /** See {@link DuplicateFilter#mayHaveForgottenSender}. */
+    boolean mayHaveForgottenSender(QueuedStanza stanza, long nanos) {
+        return !stanza.isFromLog()
+                && filter.mayHaveForgottenSender(
+                        Objects.requireNonNullElse(stanza.originalSequenceId(), stanza.sequenceId()), nanos);
+    }
+
     private void chargeFilter() {
         if (filterExcess() > filterCharge && !budget.admits(filterExcess() - filterCharge, Priority.UNAUTHENTICATED)) {
             filter.trim(SENDERS_UNDER_PRESSURE);

@@ -3,6 +3,7 @@ package org.trestle.feature.federation.link;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BudgetShares;
 import org.trestle.base.budget.Principal;
@@ -10,6 +11,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 
 /**
  * The remote addresses that consider a local session available. They get unavailable presence when the session ends
@@ -71,12 +73,37 @@ final class RemotePresenceRecipients {
         if (known != null && known.replace(to, sequenceId) != null) {
             return;
         }
-        if (!budget.budget().admits(bytes(to), Priority.UNAUTHENTICATED) || !budget.admits(payer(from), bytes(to))) {
-            budget.budget().recordRefusal();
-        } else {
+        if (hasRoom(from, to)) {
             recipients.computeIfAbsent(from, first -> new HashMap<>(2)).put(to, sequenceId);
             budget.acquire(payer(from), bytes(to));
         }
+    }
+
+    private boolean hasRoom(FullJid from, Jid to) {
+        boolean hasRoom =
+                budget.budget().admits(bytes(to), Priority.UNAUTHENTICATED) && budget.admits(payer(from), bytes(to));
+        if (!hasRoom) {
+            budget.budget().recordRefusal();
+        }
+        return hasRoom;
+    }
+
+    /** Returns false for available presence whose end could not be announced. */
+    boolean admits(Stanza stanza) {
+        return !(stanza instanceof Presence presence
+                        && presence.type() == Presence.Type.AVAILABLE
+                        && presence.from() instanceof FullJid from)
+                || contains(from, presence.to())
+                || hasRoom(from, Objects.requireNonNull(presence.to()));
+    }
+
+    /** Records presence that was sent before the link lost its queue, and returns whether it was missing. */
+    boolean restore(Stanza presence) {
+        if (presence.from() instanceof FullJid from && !contains(from, presence.to())) {
+            add(from, Objects.requireNonNull(presence.to()));
+            return true;
+        }
+        return false;
     }
 
     boolean contains(FullJid from, @Nullable Jid to) {

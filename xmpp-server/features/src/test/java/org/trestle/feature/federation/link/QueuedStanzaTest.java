@@ -1,6 +1,7 @@
 package org.trestle.feature.federation.link;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -13,7 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 
 final class QueuedStanzaTest {
     private static final Message CHAT = Message.of(Message.Type.CHAT, null, null);
@@ -86,5 +89,17 @@ final class QueuedStanzaTest {
         assertTrue(queue.hasForgotten(of("s0", 1)));
         queue.clear();
         assertEquals(0, budget.used());
+    }
+
+    @Test
+    void presenceWhoseEndCouldNotBeAnnouncedIsNotAdmitted() {
+        ResourceBudget budget = new ResourceBudget(OutboundLinks.FEDERATION_QUEUES, 1 << 20, new SimpleMeterRegistry());
+        RemotePresenceRecipients recipients = new RemotePresenceRecipients(budget.perPrincipal());
+        Presence known = Presence.of(Presence.Type.AVAILABLE, Jid.of("alice@a.test/r"), Jid.of("bob@b.test"));
+        recipients.track(known, "s");
+        budget.acquire(budget.limit() / 2);
+
+        assertTrue(recipients.admits(known));
+        assertFalse(recipients.admits(known.withTo(Jid.of("carol@b.test"))));
     }
 }
