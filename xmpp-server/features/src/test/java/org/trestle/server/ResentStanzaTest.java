@@ -143,7 +143,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         enabled(bob);
         alice.send(iq(Iq.Type.RESULT, "unacknowledged"));
         bob.expectIq(Iq.Type.RESULT, "unacknowledged");
-        cluster.log().lag(cluster.node(2).id, true);
+        cluster.log().lagBehindOwnCommands(cluster.node(2).id);
         FutureTask<Peer> login = new FutureTask<>(() -> cluster.node(2).client("bob", "b"));
         new Thread(login).start();
         bob.ended();
