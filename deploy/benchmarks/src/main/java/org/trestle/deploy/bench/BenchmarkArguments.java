@@ -1,7 +1,9 @@
 package org.trestle.deploy.bench;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** The options of a benchmark. A method throws {@link IllegalArgumentException} if an option is invalid. */
 public final class BenchmarkArguments {
@@ -9,6 +11,41 @@ public final class BenchmarkArguments {
 
     public BenchmarkArguments(List<String> arguments) {
         remaining = new ArrayList<>(arguments);
+    }
+
+    /**
+     * Parses the options of a program, which follow the distribution and the directory for the servers' data. Exits after
+     * {@code --help}, and with the status 2 for invalid options.
+     */
+    public static <T> T parseOrExit(String[] arguments, String usage, Function<BenchmarkArguments, T> parser) {
+        BenchmarkArguments options = new BenchmarkArguments(List.of(arguments).subList(2, arguments.length));
+        if (options.flag("--help")) {
+            System.out.print(usage);
+            System.exit(0);
+        }
+        try {
+            T parsed = parser.apply(options);
+            options.requireConsumed();
+            return parsed;
+        } catch (IllegalArgumentException invalid) {
+            System.err.print("bench: " + invalid.getMessage() + "\n" + usage);
+            System.exit(2);
+            throw invalid;
+        }
+    }
+
+    /** Returns the directory for the results. */
+    public Path output() {
+        return Path.of(text("--output", "deploy/target/bench"));
+    }
+
+    /** Returns the values of an option that may be repeated. */
+    public List<String> texts(String option) {
+        List<String> values = new ArrayList<>();
+        while (remaining.contains(option)) {
+            values.add(text(option, ""));
+        }
+        return values;
     }
 
     public boolean flag(String option) {

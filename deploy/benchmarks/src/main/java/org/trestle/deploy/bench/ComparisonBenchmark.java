@@ -53,7 +53,7 @@ public record ComparisonBenchmark(String name, String title, String conditions, 
      */
     public Results run(Path distribution, Path scratch, BenchmarkArguments arguments, Planner planner)
             throws IOException {
-        Path output = Path.of(arguments.text("--output", "deploy/target/bench"));
+        Path output = arguments.output();
         String given = arguments.remaining();
         Measurement measurement = planner.plan(distribution, scratch, arguments);
         boolean redraw = arguments.flag("--redraw");

@@ -2,6 +2,7 @@ package org.trestle.deploy.bench.archive;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -193,9 +194,6 @@ final class ArchivePagingWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     private TrafficMeasurement measure(TrafficDriver driver) throws IOException {
-        driver.saturate(1);
-        TrafficMeasurement pages = driver.measure(seconds);
-        driver.drain();
-        return pages;
+        return driver.measureSaturated(1, Duration.ZERO, seconds);
     }
 }

@@ -68,10 +68,7 @@ final class ArchivedChatWorkload implements Workload<XmppBenchmarkServer> {
             List<OneToOneChatTraffic> chats = OneToOneChatTraffic.ring(generator, senders);
             TrafficDriver driver = new TrafficDriver(generator, server.processes());
             driver.add(chats);
-            driver.saturate(clients);
-            generator.pause(server.warmUp(warmUpSeconds));
-            TrafficMeasurement measured = driver.measure(seconds);
-            driver.drain();
+            TrafficMeasurement measured = driver.measureSaturated(clients, server.warmUp(warmUpSeconds), seconds);
             generator.forEach(
                     Math.min(clients, VERIFIED_ARCHIVES),
                     1,

@@ -56,6 +56,7 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
     private final Consumer<String> elements = this::handle;
     private final Channel channel;
     private Step step;
+    private boolean flushScheduled;
     private String httpResponse = "";
 
     /** @param fast the client's token, or null if it uses neither SASL2 nor FAST */
@@ -74,7 +75,11 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
         this.endpoint = endpoint;
         this.scram = new ScramClient(user, generator.saltedPasswords());
         this.listener = listener;
-        this.step = endpoint.webSocket() ? Step.UPGRADE : Step.STARTTLS;
+        this.step = switch (endpoint.transport()) {
+            case PLAIN -> Step.SASL;
+            case TLS -> Step.STARTTLS;
+            case WEB_SOCKET -> Step.UPGRADE;
+        };
     }
 
     /** Starts the negotiation on the connected channel. */
@@ -99,6 +104,17 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
 
     void flush() {
         channel.flush();
+    }
+
+    /** Flushes once for all that is written in this iteration of the event loop. */
+    void flushSoon() {
+        if (!flushScheduled) {
+            flushScheduled = true;
+            channel.eventLoop().execute(() -> {
+                flushScheduled = false;
+                flush();
+            });
+        }
     }
 
     void send(String element) {

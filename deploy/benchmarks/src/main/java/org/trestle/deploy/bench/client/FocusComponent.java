@@ -7,20 +7,26 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** A component (XEP-0114) that stands in for a conference focus. It answers each request with its sequence number. */
 public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
+    private static final int MAX_ATTEMPTS = 30;
+
     private final LoadGenerator generator;
     private final String domain;
     private final String secret;
     private final ElementFramer framer = new ElementFramer();
     private @Nullable ChannelHandlerContext connection;
     private boolean flushScheduled;
-    private boolean accepted;
+    private Consumer<String> handler = stanza -> {};
+    private boolean reachable;
+    private String closeReason = "";
 
     private FocusComponent(LoadGenerator generator, String domain, String secret) {
         this.generator = generator;
@@ -33,21 +39,41 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
         return connect(generator, server, 1, server.components()).jid();
     }
 
-    /** Connects as component 1 or 2 of a server, at one of its nodes or at a connector. */
+    /**
+     * Connects as component 1 or 2 of a server, at one of its nodes or at a connector. Retries while the server refuses, which it
+     * does until it has noticed the end of the component's previous connection.
+     */
     public static FocusComponent connect(
             LoadGenerator generator, XmppBenchmarkServer server, int number, InetSocketAddress address)
             throws IOException {
-        FocusComponent focus = new FocusComponent(generator, server.component(number), server.secret(number));
+        for (int attempt = 1; ; attempt++) {
+            FocusComponent focus = new FocusComponent(generator, server.component(number), server.secret(number));
+            if (focus.open(address)) {
+                return focus;
+            }
+            if (attempt == MAX_ATTEMPTS) {
+                throw new IOException("the server refuses the focus: " + focus.closeReason);
+            }
+            generator.pause(Duration.ofSeconds(1));
+        }
+    }
+
+    private boolean open(InetSocketAddress address) throws IOException {
         ChannelFuture opened = generator.connect(address, new InetSocketAddress("127.0.0.1", 0));
         opened.addListener(done -> {
             if (done.isSuccess()) {
-                opened.channel().pipeline().addLast(focus);
+                opened.channel().pipeline().addLast(this);
             } else {
                 generator.fail("the focus could not connect: " + done.cause());
             }
         });
-        generator.awaitCondition(() -> focus.accepted, "the handshake of the focus");
-        return focus;
+        generator.awaitCondition(() -> reachable || !closeReason.isEmpty(), "the handshake of the focus");
+        return reachable;
+    }
+
+    /** Passes all further stanzas, except requests and errors, to {@code stanzas}. */
+    public void onStanza(Consumer<String> stanzas) {
+        handler = stanzas;
     }
 
     public String jid() {
@@ -67,6 +93,11 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
         }
     }
 
+    /** Sends a stanza that was written for a client, with this component's namespace and address. */
+    public void sendClientStanza(String stanza) {
+        send(stanza.replace("xmlns='jabber:client'", "from='" + jid() + "'"));
+    }
+
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         connection = context;
@@ -84,15 +115,24 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     private void handle(ChannelHandlerContext context, String element) {
+        String type = XmlTextSearch.attribute(element, "type");
         if (element.startsWith("<stream:stream")) {
             write(
                     context,
                     "<handshake>" + Digests.sha1Hex(XmlTextSearch.attribute(element, "id") + secret) + "</handshake>");
         } else if (element.startsWith("<handshake")) {
-            accepted = true;
-        } else if (element.startsWith("<stream:error")) {
-            generator.fail("the focus was disconnected: " + element);
-        } else if (element.startsWith("<iq")) {
+            // A server may accept a component before it routes stanzas to it.
+            write(context, "<message from='" + jid() + "' to='" + jid() + "'><body>Hello</body></message>");
+        } else if (element.startsWith("<stream:error") || (!reachable && type.equals("error"))) {
+            closeReason = element;
+            context.close();
+        } else if (!reachable) {
+            reachable = element.startsWith("<message");
+        } else if (type.equals("error")) {
+            generator.report(LoadGenerator.Incident.RETURNED_STANZA, jid(), element);
+        } else if (!element.startsWith("<iq") || type.equals("result")) {
+            handler.accept(element);
+        } else {
             write(
                     context,
                     "<iq type='result' id='" + XmlTextSearch.attribute(element, "id") + "' from='"
@@ -109,6 +149,15 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        generator.fail("the connection of the focus failed: " + cause);
+        closeReason = cause.toString();
+        context.close();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        closeReason = closeReason.isEmpty() ? "the server closed the connection" : closeReason;
+        if (reachable) {
+            generator.report(LoadGenerator.Incident.DISCONNECTION, jid(), closeReason);
+        }
     }
 }

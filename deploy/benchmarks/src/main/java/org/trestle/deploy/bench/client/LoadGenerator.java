@@ -33,8 +33,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Runs the clients of one workload on one event loop. The workload's own thread calls the blocking methods, which throw
@@ -44,10 +46,11 @@ public final class LoadGenerator implements AutoCloseable {
     /** The number of logins or resumptions that are in progress at once. It fits into every server's listen backlog. */
     public static final int PARALLEL_LOGINS = 500;
 
+    public static final int LOOPBACK_NETWORK = 127;
+
     private static final int TIMEOUT_SECONDS = 120;
     private static final int LOGINS_TIMEOUT_SECONDS = 900;
     private static final int POLL_MILLIS = 20;
-    private static final int LOOPBACK_NETWORK = 127;
     private static final int HOSTS_PER_NETWORK = 250;
     /**
      * Caches the SCRAM salted passwords, as real clients do, so that a repeated login does not run the key derivation
@@ -65,15 +68,27 @@ public final class LoadGenerator implements AutoCloseable {
     private final AtomicInteger retries = new AtomicInteger();
     private final AtomicInteger refusals = new AtomicInteger();
     private final AtomicInteger resumedHandshakes = new AtomicInteger();
+    private final AtomicInteger nextClient;
     private volatile boolean retriesRefusals;
+    private volatile BiConsumer<Incident, String> incidents = (kind, description) -> fail(description);
 
-    public LoadGenerator() throws IOException {
-        this(LOOPBACK_NETWORK);
+    /** What a server can do to an established client or component. */
+    public enum Incident {
+        RETURNED_STANZA,
+        DISCONNECTION
     }
 
-    /** @param clientNetwork the first byte of the clients' addresses, which must be local ones */
-    public LoadGenerator(int clientNetwork) throws IOException {
+    public LoadGenerator() throws IOException {
+        this(LOOPBACK_NETWORK, 0);
+    }
+
+    /**
+     * @param clientNetwork the first byte of the clients' addresses, which must be local ones
+     * @param firstClient the number of the first client, which determines its address, account and resource
+     */
+    public LoadGenerator(int clientNetwork, int firstClient) throws IOException {
         this.clientNetwork = clientNetwork;
+        nextClient = new AtomicInteger(firstClient);
         tls = SslContextBuilder.forClient()
                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
                 .endpointIdentificationAlgorithm(null)
@@ -93,18 +108,27 @@ public final class LoadGenerator implements AutoCloseable {
 
     /** Logs in clients, which use SASL2 and obtain a token for their next login if {@code fast} is set. */
     public List<ResumableClient> login(List<ClientEndpoint> endpoints, int count, boolean fast) throws IOException {
-        List<ResumableClient> added = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            int number = clients.size() + i;
-            int network = number / HOSTS_PER_NETWORK;
-            String source = clientNetwork + "." + (1 + network / 256) + "." + network % 256 + "."
-                    + (1 + number % HOSTS_PER_NETWORK);
-            added.add(new ResumableClient(
-                    this, endpoints.get(i % endpoints.size()), new InetSocketAddress(source, 0), number, fast));
-        }
-        clients.addAll(added);
+        List<ResumableClient> added = add(endpoints, count, fast);
         forEach(count, PARALLEL_LOGINS, i -> added.get(i).connect(), "the logins");
         return added;
+    }
+
+    /** Adds clients that the caller will connect. */
+    public List<ResumableClient> add(List<ClientEndpoint> endpoints, int count, boolean fast) {
+        List<ResumableClient> added = IntStream.range(0, count)
+                .mapToObj(i -> newClient(endpoints.get(i % endpoints.size()), fast))
+                .toList();
+        clients.addAll(added);
+        return added;
+    }
+
+    /** Creates a client that the caller will both connect and disconnect. Thread-safe. */
+    public ResumableClient newClient(ClientEndpoint endpoint, boolean fast) {
+        int number = nextClient.getAndIncrement();
+        int network = number / HOSTS_PER_NETWORK;
+        String source = clientNetwork + "." + (1 + network / 256) + "." + network % 256 + "."
+                + (1 + number % HOSTS_PER_NETWORK);
+        return new ResumableClient(this, endpoint, new InetSocketAddress(source, 0), number, fast);
     }
 
     /** Runs {@code count} asynchronous tasks on the event loop, {@code parallel} at a time, and waits for all. */
@@ -209,6 +233,16 @@ public final class LoadGenerator implements AutoCloseable {
         failure.completeExceptionally(new IOException(reason));
     }
 
+    /** Passes further incidents and their descriptions to a listener on the event loop, instead of failing the measurement. */
+    public void onIncident(BiConsumer<Incident, String> listener) {
+        incidents = listener;
+    }
+
+    void report(Incident kind, String jid, String details) {
+        String event = kind == Incident.DISCONNECTION ? " was disconnected: " : " received an error: ";
+        incidents.accept(kind, jid + event + XmlTextSearch.excerpt(details));
+    }
+
     /** Returns how many logins and resumptions the server has refused, so that the client had to retry. */
     public int retries() {
         return retries.get();
@@ -239,7 +273,14 @@ public final class LoadGenerator implements AutoCloseable {
         retries.incrementAndGet();
     }
 
-    void schedule(Runnable task, long delayNanos) {
+    /** Returns a future that completes on the event loop at a value of {@link System#nanoTime}. */
+    public CompletableFuture<Void> at(long nanos) {
+        CompletableFuture<Void> due = new CompletableFuture<>();
+        schedule(() -> due.complete(null), nanos - System.nanoTime());
+        return due;
+    }
+
+    public void schedule(Runnable task, long delayNanos) {
         var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
 

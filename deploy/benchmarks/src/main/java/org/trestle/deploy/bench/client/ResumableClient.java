@@ -1,6 +1,8 @@
 package org.trestle.deploy.bench.client;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -10,9 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client session with stream management (XEP-0198). It requests an acknowledgement for each stanza, and answers each
- * request of the server. A stanza of type error, an unexpected disconnection or a failed resumption fails the
- * measurement. All methods must be called on the generator's event loop.
+ * A client session, with stream management (XEP-0198) if its endpoint asks for that. It answers pings and acknowledgement
+ * requests, and reports error stanzas, unexpected disconnections and failed resumptions to the generator. All methods must be
+ * called on the generator's event loop.
  */
 public final class ResumableClient implements AuthenticatingConnection.Listener {
     /** The ID of a query for which {@code item-not-found} is an expected answer, and is passed to the handler. */
@@ -20,6 +22,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
 
     private static final String SM = "xmlns='urn:xmpp:sm:3'";
     private static final String ACK_REQUEST = "<r " + SM + "/>";
+    private static final String ENABLE = "<enable " + SM + " resume='true'/>";
     private static final int MIN_RETRY_MILLIS = 100;
     private static final int MAX_RETRY_MILLIS = 500;
     private static final int MAX_ATTEMPTS = 100;
@@ -42,10 +45,14 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
     private boolean disconnectExpected;
     private String resumptionId = "";
     private String lastStanza = "";
-    private int attempts;
+    private @Nullable Request request;
+    private @Nullable Channel channel;
+    private int attemptsLeft;
     private long sent;
     private long acknowledged;
     private long handled;
+
+    private record Request(String expected, CompletableFuture<Void> answered) {}
 
     ResumableClient(
             LoadGenerator generator, ClientEndpoint endpoint, InetSocketAddress source, int number, boolean usesFast) {
@@ -53,7 +60,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         this.generator = generator;
         this.endpoint = endpoint;
         this.source = source;
-        this.user = "u" + number % endpoint.users();
+        this.user = endpoint.accounts().apply(number);
         this.resource = "r" + number;
         this.fast = usesFast ? new FastCredentials(user) : null;
     }
@@ -64,6 +71,10 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
 
     public String jid() {
         return bareJid() + "/" + resource;
+    }
+
+    String resource() {
+        return resource;
     }
 
     /** Passes all further stanzas to {@code stanzas}. */
@@ -77,20 +88,54 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         transmit(stanza);
     }
 
+    /** Sends a stanza, and completes when the handler has received one that contains {@code expected}. */
+    public CompletableFuture<Void> request(String stanza, String expected) {
+        CompletableFuture<Void> answered = new CompletableFuture<>();
+        request = new Request(expected, answered);
+        send(stanza);
+        return answered;
+    }
+
     private void transmit(String stanza) {
-        AuthenticatingConnection current = Objects.requireNonNull(connection, "the client is not connected");
+        AuthenticatingConnection current = connection;
+        if (current == null) {
+            return; // The generator knows of the disconnection.
+        }
         sent++;
         current.write(stanza);
-        current.send(ACK_REQUEST);
+        if (endpoint.stanzasPerAck() > 0 && sent % endpoint.stanzasPerAck() == 0) {
+            current.send(ACK_REQUEST);
+        } else {
+            current.flushSoon();
+        }
     }
 
     /** Logs in. The client retries after a short random delay if the server refuses it. */
     public CompletableFuture<Void> connect() {
+        return connect(MAX_ATTEMPTS);
+    }
+
+    /** Logs in, or fails with the server's last answer after this many attempts. */
+    public CompletableFuture<Void> connect(int attempts) {
         CompletableFuture<Void> established = new CompletableFuture<>();
         connecting = established;
-        attempts = 0;
+        attemptsLeft = attempts;
         attempt();
         return established;
+    }
+
+    /** Closes the socket of the current attempt to log in. */
+    public void abortAttempt() {
+        Objects.requireNonNull(channel).close();
+    }
+
+    /** Enables stream management on a session that has none yet. */
+    public CompletableFuture<Void> enableResumption() {
+        CompletableFuture<Void> enabled = new CompletableFuture<>();
+        connecting = enabled;
+        handled = 0;
+        Objects.requireNonNull(connection).send(ENABLE);
+        return enabled;
     }
 
     /** Marks the next disconnection as expected, so that it does not fail the measurement. */
@@ -109,14 +154,15 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
     }
 
     boolean isAcknowledged() {
-        return acknowledged == sent;
+        return endpoint.stanzasPerAck() == 0
+                || (acknowledged <= sent && sent - acknowledged < endpoint.stanzasPerAck());
     }
 
     boolean isConnected() {
         return connection != null;
     }
 
-    void endSession() {
+    public void endSession() {
         disconnectExpected = true;
         if (connection != null) {
             connection.endStream();
@@ -124,8 +170,9 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
     }
 
     private void attempt() {
-        attempts++;
+        attemptsLeft--;
         ChannelFuture opened = generator.connect(endpoint.address(), source);
+        channel = opened.channel();
         opened.addListener(done -> {
             if (done.isSuccess()) {
                 connection =
@@ -164,11 +211,21 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
             if (XmlTextSearch.attribute(element, "type").equals("error") && !isFailedLookup(element)) {
                 refused(element);
             } else if (isPing(element)) {
+                String from = XmlTextSearch.attribute(element, "from");
                 transmit("<iq xmlns='jabber:client' type='result' id='" + XmlTextSearch.attribute(element, "id")
-                        + "'/>");
+                        + (from.isEmpty() ? "" : "' to='" + from) + "'/>");
             } else {
-                handler.accept(element);
+                deliver(element);
             }
+        }
+    }
+
+    private void deliver(String stanza) {
+        Request pending = request;
+        handler.accept(stanza);
+        if (pending != null && stanza.contains(pending.expected)) {
+            request = null;
+            pending.answered.complete(null);
         }
     }
 
@@ -194,7 +251,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
             String stanza = lastStanza;
             generator.schedule(() -> transmit(stanza), TimeUnit.MILLISECONDS.toNanos(MAX_RETRY_MILLIS));
         } else {
-            generator.fail(jid() + " received an error: " + XmlTextSearch.excerpt(error));
+            generator.report(LoadGenerator.Incident.RETURNED_STANZA, jid(), error);
         }
     }
 
@@ -206,8 +263,11 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
             }
             connecting = null;
             established.complete(null);
+        } else if (element.contains("</jid>") && endpoint.stanzasPerAck() > 0) {
+            write(ENABLE);
         } else if (element.contains("</jid>")) {
-            write("<enable " + SM + " resume='true'/>");
+            connecting = null;
+            established.complete(null);
         } else if (element.contains("<resource-constraint")) {
             Objects.requireNonNull(connection).close(element);
         } else {
@@ -226,8 +286,11 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         if (disconnectExpected) {
             return;
         }
-        if (connecting == null || attempts == MAX_ATTEMPTS || reason.contains("not-authorized")) {
-            generator.fail(jid() + " was disconnected: " + XmlTextSearch.excerpt(reason));
+        if (connecting == null) {
+            generator.report(LoadGenerator.Incident.DISCONNECTION, jid(), reason);
+        } else if (attemptsLeft == 0 || reason.contains("not-authorized")) {
+            connecting.completeExceptionally(
+                    new IOException(jid() + " could not log in: " + XmlTextSearch.excerpt(reason)));
         } else {
             generator.countRetry();
             long delay = ThreadLocalRandom.current().nextLong(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS);

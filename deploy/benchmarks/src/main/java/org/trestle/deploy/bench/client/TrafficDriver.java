@@ -3,8 +3,10 @@ package org.trestle.deploy.bench.client;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.DoubleSupplier;
 
 /** Sends messages in many conversations, which take turns, either as fast as the server allows or at a fixed rate. */
 public final class TrafficDriver {
@@ -34,10 +36,15 @@ public final class TrafficDriver {
     }
 
     public void add(List<? extends ClosedLoopTrafficSource> conversations) throws IOException {
-        generator.run(() -> idle.addAll(conversations));
+        add(conversations, 1);
     }
 
-    /** Keeps this many messages in flight. There must be at least as many conversations. */
+    /** Adds conversations that can each have this many messages in flight, as the senders of a {@link MessageTracker} can. */
+    public void add(List<? extends ClosedLoopTrafficSource> conversations, int messages) throws IOException {
+        generator.run(() -> Collections.nCopies(messages, conversations).forEach(idle::addAll));
+    }
+
+    /** Keeps this many messages in flight. The conversations must allow as many. */
     public void saturate(int messages) throws IOException {
         generator.run(() -> {
             window = messages;
@@ -49,15 +56,20 @@ public final class TrafficDriver {
 
     /** Sends messages at random times (a Poisson process), regardless of how fast the server delivers them. */
     public void pace(int messagesPerSecond) throws IOException {
-        generator.run(() -> sendDue(generation, System.nanoTime(), 1e9 / messagesPerSecond));
+        generator.run(() -> sendDue(generation, System.nanoTime(), () -> random.nextExponential() / messagesPerSecond));
     }
 
-    private void sendDue(int startedIn, long firstDue, double meanIntervalNanos) {
+    /** Like {@link #pace}, at equal intervals. */
+    public void paceEvenly(int messagesPerSecond) throws IOException {
+        generator.run(() -> sendDue(generation, System.nanoTime(), () -> 1.0 / messagesPerSecond));
+    }
+
+    private void sendDue(int startedIn, long firstDue, DoubleSupplier intervalSeconds) {
         if (startedIn != generation) {
             return;
         }
         long due = firstDue;
-        for (long now = System.nanoTime(); due <= now; due += (long) (random.nextExponential() * meanIntervalNanos)) {
+        for (long now = System.nanoTime(); due <= now; due += (long) (intervalSeconds.getAsDouble() * 1e9)) {
             if (idle.isEmpty()) {
                 overdue.add(due);
             } else {
@@ -65,7 +77,7 @@ public final class TrafficDriver {
             }
         }
         long nextDue = due;
-        generator.schedule(() -> sendDue(startedIn, nextDue, meanIntervalNanos), nextDue - System.nanoTime());
+        generator.schedule(() -> sendDue(startedIn, nextDue, intervalSeconds), nextDue - System.nanoTime());
     }
 
     /**
@@ -89,15 +101,39 @@ public final class TrafficDriver {
         });
     }
 
-    /** Stops sending, and verifies that every message has been delivered and acknowledged. */
-    public void drain() throws IOException {
+    /** Schedules no further messages. */
+    public void stop() throws IOException {
         generator.run(() -> {
             generation++;
             window = 0;
-            overdue.clear();
         });
+    }
+
+    /** Returns the number of messages that were due, and have not been delivered. */
+    public int backlog() throws IOException {
+        return generator.call(() -> inFlight + overdue.size());
+    }
+
+    /** Returns a quantile of the delays since the start of the last measurement, or of all if there was none. */
+    public double delayMillis(double quantile) throws IOException {
+        return generator.call(() -> delays.percentile(quantile));
+    }
+
+    /** Stops sending, and verifies that every message has been delivered and acknowledged. */
+    public void drain() throws IOException {
+        stop();
+        generator.run(overdue::clear);
         generator.awaitCondition(() -> inFlight == 0, "messages that were never delivered");
         generator.awaitAcknowledgements();
+    }
+
+    /** Keeps this many messages in flight for a warm-up and a measurement, and then drains them. */
+    public TrafficMeasurement measureSaturated(int messages, Duration warmUp, int seconds) throws IOException {
+        saturate(messages);
+        generator.pause(warmUp);
+        TrafficMeasurement measured = measure(seconds);
+        drain();
+        return measured;
     }
 
     /** Measures the running load. */

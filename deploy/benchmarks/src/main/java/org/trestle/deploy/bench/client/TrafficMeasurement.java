@@ -12,8 +12,12 @@ public record TrafficMeasurement(long messages, CpuTimeSample cpu, double median
         return (double) cpu.serverMicros() / messages;
     }
 
+    public double perSecond() {
+        return messages / cpu.seconds();
+    }
+
     /** Describes the rate and the use of the processors. */
     public String describe() {
-        return String.format(Locale.ROOT, "%,.0f messages/s; %s", messages / cpu.seconds(), cpu.describe());
+        return String.format(Locale.ROOT, "%,.0f messages/s; %s", perSecond(), cpu.describe());
     }
 }

@@ -3,17 +3,21 @@ package org.trestle.deploy.bench.conference;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.RepeatedWorkload;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.ServerProcess;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
-import org.trestle.deploy.bench.client.DeliveryOrderVerifier;
 import org.trestle.deploy.bench.client.FocusComponent;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.MessageTracker;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
@@ -55,39 +59,6 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
     /** One kind of traffic over one path. */
     private record Load(String unit, TrafficDriver driver) {}
 
-    /** The stanzas between the bridge and one client. */
-    private static final class Exchange {
-        private final ResumableClient client;
-        private Runnable delivered = () -> {};
-        private long sent;
-
-        Exchange(LoadGenerator generator, ResumableClient client) {
-            this.client = client;
-            DeliveryOrderVerifier order = new DeliveryOrderVerifier(client.jid(), generator::fail);
-            client.onStanza(stanza -> {
-                if (order.accept(stanza)) {
-                    delivered.run();
-                }
-            });
-        }
-
-        ClosedLoopTrafficSource messages(FocusComponent bridge) {
-            return whenDelivered -> {
-                delivered = whenDelivered;
-                bridge.send("<message from='" + bridge.jid() + "' to='" + client.jid() + "' id='m" + ++sent
-                        + "'><body>Participant 17 has started to share a screen. " + XmlTextSearch.marker(sent)
-                        + "</body></message>");
-            };
-        }
-
-        ClosedLoopTrafficSource requests(FocusComponent bridge) {
-            return whenDelivered -> {
-                delivered = whenDelivered;
-                client.send(MeetingStanzas.focusRequest(bridge.jid(), "call", ++sent));
-            };
-        }
-    }
-
     @Override
     public Series begin(XmppBenchmarkServer server) throws IOException {
         BridgeSeries series = new BridgeSeries();
@@ -103,6 +74,7 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
     private final class BridgeSeries implements Series {
         private final LoadGenerator generator = new LoadGenerator();
         private final List<Load> loads = new ArrayList<>();
+        private final Map<ResumableClient, MessageTracker> trackers = new LinkedHashMap<>();
         private ServerProcess connector = new ServerProcess();
 
         BridgeSeries() throws IOException {}
@@ -111,20 +83,17 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
             List<ClientEndpoint> nodes = ClientEndpoint.tcp(server);
             List<ResumableClient> clients =
                     generator.login(nodes.subList(nodes.size() > 1 ? 1 : 0, nodes.size()), options.bridgeClients());
-            List<Exchange> exchanges = generator.call(() -> clients.stream()
-                    .map(client -> new Exchange(generator, client))
-                    .toList());
-            addLoads(
-                    "",
-                    FocusComponent.connect(generator, server, 1, server.components()),
-                    exchanges,
-                    server.processes());
+            for (ResumableClient client : clients) {
+                trackers.put(client, new MessageTracker(1, generator::fail));
+            }
+            generator.run(() -> trackers.forEach((client, tracker) -> client.onStanza(tracker.recipient(0))));
+            addLoads("", FocusComponent.connect(generator, server, 1, server.components()), server.processes());
             if (server instanceof TrestleXmppServer cluster && server.name().equals(TrestleXmppServer.THREE_NODES)) {
                 connector = cluster.startConnector(2);
                 List<Long> processes = new ArrayList<>(server.processes());
                 processes.addAll(connector.ids());
                 FocusComponent bridge = FocusComponent.connect(generator, server, 2, TrestleXmppServer.CONNECTOR);
-                addLoads(THROUGH_CONNECTOR, bridge, exchanges, processes);
+                addLoads(THROUGH_CONNECTOR, bridge, processes);
             }
             for (Load load : loads) {
                 load.driver.saturate(options.bridgeClients());
@@ -133,24 +102,35 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
             }
         }
 
-        private void addLoads(String path, FocusComponent bridge, List<Exchange> exchanges, List<Long> processes)
+        private void addLoads(String path, FocusComponent bridge, List<Long> processes) throws IOException {
+            addLoad(
+                    path + ResultUnits.BRIDGE_MESSAGE,
+                    processes,
+                    client -> number -> bridge.send("<message from='" + bridge.jid() + "' to='" + client.jid()
+                            + "' id='m" + number + "'><body>Participant 17 has started to share a screen. "
+                            + XmlTextSearch.marker(number) + "</body></message>"));
+            addLoad(
+                    path + ResultUnits.BRIDGE_REQUEST,
+                    processes,
+                    client -> number -> client.send(MeetingStanzas.focusRequest(bridge.jid(), "call", number)));
+        }
+
+        private void addLoad(String unit, List<Long> processes, Function<ResumableClient, LongConsumer> send)
                 throws IOException {
-            TrafficDriver messages = new TrafficDriver(generator, processes);
-            messages.add(exchanges.stream().map(each -> each.messages(bridge)).toList());
-            loads.add(new Load(path + ResultUnits.BRIDGE_MESSAGE, messages));
-            TrafficDriver requests = new TrafficDriver(generator, processes);
-            requests.add(exchanges.stream().map(each -> each.requests(bridge)).toList());
-            loads.add(new Load(path + ResultUnits.BRIDGE_REQUEST, requests));
+            List<ClosedLoopTrafficSource> senders = new ArrayList<>();
+            generator.run(
+                    () -> trackers.forEach((client, tracker) -> senders.add(tracker.addSender(send.apply(client)))));
+            TrafficDriver driver = new TrafficDriver(generator, processes);
+            driver.add(senders);
+            loads.add(new Load(unit, driver));
         }
 
         @Override
         public Sample next() throws IOException {
             List<SecondaryResult> results = new ArrayList<>();
             for (Load load : loads) {
-                load.driver.saturate(options.bridgeClients());
-                generator.pause(SETTLE_TIME);
-                TrafficMeasurement measured = load.driver.measure(options.seconds());
-                load.driver.drain();
+                TrafficMeasurement measured =
+                        load.driver.measureSaturated(options.bridgeClients(), SETTLE_TIME, options.seconds());
                 String note =
                         String.format(Locale.ROOT, "%s; median %.1f ms", measured.describe(), measured.medianMillis());
                 results.add(new SecondaryResult(load.unit, measured.microsPerMessage(), note, List.of()));

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.client.ChatRoom;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.CpuTimeSample;
 import org.trestle.deploy.bench.client.LoadGenerator;
@@ -89,7 +90,7 @@ final class ClientAndRoomMemoryWorkload implements Workload<XmppBenchmarkServer>
             LoadGenerator generator, XmppBenchmarkServer server, List<ResumableClient> all, long memoryBefore)
             throws IOException {
         CpuTimeSample before = CpuTimeSample.take(server.processes());
-        // A client creates one room at a time, because it has only one stanza handler.
+        // A client creates one room at a time, because it awaits only one answer.
         for (int first = 0; first < rooms; first += all.size()) {
             int offset = first;
             generator.forEach(
@@ -114,18 +115,7 @@ final class ClientAndRoomMemoryWorkload implements Workload<XmppBenchmarkServer>
 
     /** Joins and unlocks a new room, and completes when the room has reflected a message. */
     private static CompletableFuture<Void> createRoom(ResumableClient client, String room) {
-        CompletableFuture<Void> created = new CompletableFuture<>();
-        client.onStanza(stanza -> {
-            if (stanza.contains("<subject")) {
-                client.send(MeetingStanzas.unlock(room));
-            } else if (stanza.startsWith("<iq")) {
-                client.send(OneToOneChatTraffic.message(room, "groupchat", 1));
-            } else if (XmlTextSearch.sequence(stanza) == 1) {
-                created.complete(null);
-            }
-        });
-        client.send("<presence xmlns='jabber:client' to='" + room
-                + "/owner'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
-        return created;
+        String message = OneToOneChatTraffic.message(room, "groupchat", 1);
+        return ChatRoom.create(client, room).thenCompose(created -> client.request(message, XmlTextSearch.marker(1)));
     }
 }

@@ -134,9 +134,6 @@ public final class ConferenceBench {
         results.note("seconds", options.seconds());
         results.note("warm-up", options.warmUpSeconds());
         results.note("chat-warm-up", options.chatWarmUpSeconds());
-        results.note("bridge-clients", options.bridgeClients());
-        results.note("accounts", servers.get(0).settings().users());
-        results.note("department", servers.get(0).settings().department());
         results.note("fsync", String.format(Locale.ROOT, "%.1f", fsyncMillis));
         return results;
     }

@@ -59,10 +59,4 @@ final class MeetingStanzas {
         return "<iq xmlns='jabber:client' type='get' id='" + ResumableClient.LOOKUP_ID + "' to='" + room
                 + "'><query xmlns='http://jabber.org/protocol/disco#info'/></iq>";
     }
-
-    /** Returns the request that accepts the default configuration of a new room (XEP-0045, section 10.1.2). */
-    static String unlock(String room) {
-        return "<iq xmlns='jabber:client' type='set' id='unlock' to='" + room
-                + "'><query xmlns='http://jabber.org/protocol/muc#owner'><x xmlns='jabber:x:data' type='submit'/></query></iq>";
-    }
 }

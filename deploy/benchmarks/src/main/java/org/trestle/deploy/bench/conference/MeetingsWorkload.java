@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import org.trestle.deploy.bench.BlockDevice;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.client.ClientEndpoint;
+import org.trestle.deploy.bench.client.ClientTransport;
 import org.trestle.deploy.bench.client.FocusComponent;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.ResumableClient;
@@ -49,8 +50,8 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
         if (first == 0) {
             focus = FocusComponent.connect(generator, server);
         }
-        List<ResumableClient> clients =
-                generator.login(ClientEndpoint.webSockets(server), count * SimulatedMeeting.PARTICIPANTS);
+        List<ResumableClient> clients = generator.login(
+                ClientEndpoint.of(server, ClientTransport.WEB_SOCKET), count * SimulatedMeeting.PARTICIPANTS);
         List<SimulatedMeeting> meetings = generator.call(() -> IntStream.range(0, count)
                 .mapToObj(i -> meeting(
                         generator,

@@ -2,20 +2,15 @@ package org.trestle.deploy.bench.conference;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.RepeatedWorkload;
 import org.trestle.deploy.bench.ResultUnits;
+import org.trestle.deploy.bench.client.ArrivingUser;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.CpuTimeSample;
 import org.trestle.deploy.bench.client.LoadGenerator;
-import org.trestle.deploy.bench.client.ResumableClient;
-import org.trestle.deploy.bench.client.XmlTextSearch;
-import org.trestle.deploy.bench.server.RosterBenchmarkAccounts;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** An office in the morning: every user logs in, fetches the roster and becomes available, until all see their colleagues. */
@@ -50,31 +45,6 @@ final class OfficeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
         return ConferenceBench.relativeToPeers(TARGET);
     }
 
-    /** A user, who collects the addresses of those who are available. Confined to the generator's event loop. */
-    private static final class User {
-        private final ResumableClient client;
-        private final Set<String> available = new HashSet<>();
-
-        User(ResumableClient client) {
-            this.client = client;
-        }
-
-        CompletableFuture<Void> arrive() {
-            CompletableFuture<Void> arrived = new CompletableFuture<>();
-            client.onStanza(stanza -> {
-                if (stanza.startsWith("<iq") && stanza.contains("jabber:iq:roster")) {
-                    client.send(PRESENCE);
-                } else if (stanza.startsWith("<presence")
-                        && XmlTextSearch.attribute(stanza, "type").isEmpty()) {
-                    available.add(XmlTextSearch.attribute(stanza, "from"));
-                    arrived.complete(null);
-                }
-            });
-            client.send(RosterBenchmarkAccounts.ROSTER);
-            return arrived;
-        }
-    }
-
     @Override
     public Series begin(XmppBenchmarkServer server) throws IOException {
         for (long rounds = server.warmUp(options.warmUpSeconds()).dividedBy(WARM_UP_ROUND); rounds > 0; rounds--) {
@@ -88,12 +58,12 @@ final class OfficeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
         int department = server.settings().department();
         try (LoadGenerator generator = new LoadGenerator()) {
             CpuTimeSample before = CpuTimeSample.take(server.processes());
-            List<User> users = generator.login(ClientEndpoint.tcp(server), count).stream()
-                    .map(User::new)
+            List<ArrivingUser> users = generator.login(ClientEndpoint.tcp(server), count).stream()
+                    .map(ArrivingUser::new)
                     .toList();
-            generator.forEach(count, PARALLEL_ARRIVALS, i -> users.get(i).arrive(), "the arrivals");
+            generator.forEach(count, PARALLEL_ARRIVALS, i -> users.get(i).arrive(PRESENCE), "the arrivals");
             generator.awaitCondition(
-                    () -> users.stream().allMatch(user -> user.available.size() == department),
+                    () -> users.stream().allMatch(user -> user.available() == department),
                     "the presence of all colleagues");
             CpuTimeSample used = CpuTimeSample.take(server.processes()).since(before);
             generator.endSessions();

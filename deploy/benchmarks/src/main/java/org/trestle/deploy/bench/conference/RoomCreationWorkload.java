@@ -8,6 +8,7 @@ import java.util.function.IntFunction;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.client.ChatRoom;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.CpuTimeSample;
 import org.trestle.deploy.bench.client.LoadGenerator;
@@ -57,8 +58,9 @@ final class RoomCreationWorkload implements Workload<XmppBenchmarkServer> {
             long joinMicros = 0;
             for (int round = 0; round < ROUNDS; round++) {
                 int first = round * clients;
-                long creation = cpuMicros(generator, server, i -> enter(all.get(i), first + i, true));
-                long join = cpuMicros(generator, server, i -> enter(all.get((i + 1) % clients), first + i, false));
+                IntFunction<String> room = i -> ChatRoom.jidOf("new" + (first + i));
+                long creation = cpuMicros(generator, server, i -> ChatRoom.create(all.get(i), room.apply(i)));
+                long join = cpuMicros(generator, server, i -> ChatRoom.join(all.get((i + 1) % clients), room.apply(i)));
                 if (round > 0) {
                     creationMicros += creation;
                     joinMicros += join;
@@ -87,21 +89,5 @@ final class RoomCreationWorkload implements Workload<XmppBenchmarkServer> {
         generator.forEach(clients, PARALLEL_REQUESTS, request, "the rooms");
         generator.awaitAcknowledgements();
         return CpuTimeSample.take(server.processes()).since(before).serverMicros();
-    }
-
-    /** Completes when the client has the room's subject and, if it creates the room, has unlocked it. */
-    private static CompletableFuture<Void> enter(ResumableClient client, int number, boolean creates) {
-        String room = "new" + number + "@" + XmppBenchmarkServer.ROOMS;
-        CompletableFuture<Void> entered = new CompletableFuture<>();
-        client.onStanza(stanza -> {
-            if (creates && stanza.contains("<subject")) {
-                client.send(MeetingStanzas.unlock(room));
-            } else if (creates ? stanza.startsWith("<iq") : stanza.contains("<subject")) {
-                entered.complete(null);
-            }
-        });
-        client.send("<presence xmlns='jabber:client' to='" + room + (creates ? "/owner" : "/guest")
-                + "'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
-        return entered;
     }
 }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.bench.client.ChatRoom;
 import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
 import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.XmlTextSearch;
@@ -62,7 +63,7 @@ final class SimulatedMeeting implements ClosedLoopTrafficSource {
     /** Creates the room, and lets the participants join one after another. */
     CompletableFuture<Void> open() {
         CompletableFuture<Void> opened = new CompletableFuture<>();
-        delivered = () -> request(0, MeetingStanzas.unlock(room), answer -> joinFrom(1, opened));
+        delivered = () -> request(0, ChatRoom.unlock(room), answer -> joinFrom(1, opened));
         join(0, 1);
         return opened;
     }

@@ -44,10 +44,8 @@ record FederatedChatWorkload(int pairs, int measuredSeconds, int warmUpSeconds) 
                     ClientEndpoint.tcp(servers.second()).get(0));
             TrafficDriver driver = new TrafficDriver(generator, servers.processes());
             driver.add(OneToOneChatTraffic.ring(generator, generator.login(alternating, 2 * pairs)));
-            driver.saturate(2 * pairs);
-            generator.pause(servers.first().warmUp(warmUpSeconds));
-            TrafficMeasurement measured = driver.measure(measuredSeconds);
-            driver.drain();
+            TrafficMeasurement measured =
+                    driver.measureSaturated(2 * pairs, servers.first().warmUp(warmUpSeconds), measuredSeconds);
             return new Sample(measured.microsPerMessage(), measured.describe());
         }
     }

@@ -6,10 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
+import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.ResourceUsage;
 
 /** The entry point of {@code deploy/bench day}. */
@@ -26,38 +25,15 @@ public final class DayBench {
     private DayBench() {}
 
     private record Options(int hours, int faster, Path output) {
-        static Options of(List<String> arguments) {
-            int hours = 24;
-            int faster = 16;
-            Path output = Path.of("deploy/target/bench");
-            Iterator<String> remaining = arguments.iterator();
-            while (remaining.hasNext()) {
-                String argument = remaining.next();
-                switch (argument) {
-                    case "--hours" -> hours = Integer.parseInt(remaining.next());
-                    case "--faster" -> faster = Integer.parseInt(remaining.next());
-                    case "--output" -> output = Path.of(remaining.next());
-                    default -> throw new IllegalArgumentException("there is no option " + argument);
-                }
-            }
-            if (hours < 1 || faster < 1) {
-                throw new IllegalArgumentException("--hours and --faster are 1 or more");
-            }
-            return new Options(hours, faster, output);
+        static Options parse(BenchmarkArguments arguments) {
+            return new Options(
+                    arguments.number("--hours", 24, 1), arguments.number("--faster", 16, 1), arguments.output());
         }
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the nodes' data, and the options. */
     public static void main(String[] arguments) {
-        List<String> all = List.of(arguments);
-        Options options;
-        try {
-            options = Options.of(all.subList(2, all.size()));
-        } catch (IllegalArgumentException | NoSuchElementException invalid) {
-            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
-            System.exit(2);
-            return;
-        }
+        Options options = BenchmarkArguments.parseOrExit(arguments, USAGE, Options::parse);
         try {
             // Fail now rather than after a day if the directory cannot be created.
             Files.createDirectories(options.output);

@@ -5,11 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.NoSuchElementException;
 import java.util.concurrent.locks.LockSupport;
+import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.ResourceUsage;
 
 /** The entry point of {@code deploy/bench idle}. */
@@ -38,38 +37,15 @@ public final class IdleBench {
     private IdleBench() {}
 
     private record Options(int warmUp, int seconds, Path output) {
-        static Options of(List<String> arguments) {
-            int warmUp = 180;
-            int seconds = 60;
-            Path output = Path.of("deploy/target/bench");
-            Iterator<String> remaining = arguments.iterator();
-            while (remaining.hasNext()) {
-                String argument = remaining.next();
-                switch (argument) {
-                    case "--warm-up" -> warmUp = Integer.parseInt(remaining.next());
-                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
-                    case "--output" -> output = Path.of(remaining.next());
-                    default -> throw new IllegalArgumentException("there is no option " + argument);
-                }
-            }
-            if (warmUp < 0 || seconds < 1) {
-                throw new IllegalArgumentException("--seconds must be at least 1");
-            }
-            return new Options(warmUp, seconds, output);
+        static Options parse(BenchmarkArguments arguments) {
+            return new Options(
+                    arguments.number("--warm-up", 180, 0), arguments.number("--seconds", 60, 1), arguments.output());
         }
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the nodes' data, and the options. */
     public static void main(String[] arguments) throws IOException {
-        List<String> all = List.of(arguments);
-        Options options;
-        try {
-            options = Options.of(all.subList(2, all.size()));
-        } catch (IllegalArgumentException | NoSuchElementException invalid) {
-            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
-            System.exit(2);
-            return;
-        }
+        Options options = BenchmarkArguments.parseOrExit(arguments, USAGE, Options::parse);
         String page = measured(Path.of(arguments[0]), Path.of(arguments[1]), options);
         Files.createDirectories(options.output);
         Files.writeString(options.output.resolve("idle.md"), page);
@@ -84,7 +60,7 @@ public final class IdleBench {
             pause(Duration.ofSeconds(options.seconds));
             double micros = (System.nanoTime() - startNanos) / 1000.0;
             List<ResourceUsage> after = cluster.costs();
-            int leader = cluster.leader();
+            int leader = cluster.console().leader();
             List<String> rows = new ArrayList<>();
             for (int i = 0; i < after.size(); i++) {
                 double percent = 100 * (after.get(i).cpuMicros() - before.get(i).cpuMicros()) / micros;

@@ -15,6 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
+import org.trestle.deploy.bench.server.ClusterConsole;
 
 /** A cluster of three nodes on 127.0.0.1 to 127.0.0.3, with a domain but no users. */
 final class IdleCluster implements AutoCloseable {
@@ -26,7 +27,6 @@ final class IdleCluster implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
     private static final String READY = "READY";
     private static final String CONSOLE = "runs with its data in";
-    private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
     private static final Pattern TERM = Pattern.compile(" leader=\\w+ term=(\\d+)");
     private static final Pattern TIME = Pattern.compile("^\\d{4}-\\S+Z", Pattern.MULTILINE);
 
@@ -58,15 +58,7 @@ final class IdleCluster implements AutoCloseable {
         for (int i = 0; i < nodes.size(); i++) {
             await(i, CONSOLE, 0);
         }
-        runCommand(0, "domain", "idle.example");
-        runCommand(0, "cluster", "initialize");
-        for (int i = 1; i < nodes.size(); i++) {
-            Matcher token = TOKEN.matcher(runCommand(0, "cluster", "invite"));
-            if (!token.find()) {
-                throw new IOException("no token in the answer to invite");
-            }
-            runCommand(i, "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
-        }
+        console().form("idle.example", host(0) + ":" + CLUSTER);
         for (int i = 0; i < nodes.size(); i++) {
             // Restart each node, so that it is measured after starting as a cluster member. That is the normal case;
             // only the very first start of a node differs.
@@ -146,11 +138,8 @@ final class IdleCluster implements AutoCloseable {
         return "127.0.0." + (node + 1);
     }
 
-    private String runCommand(int node, String... words) throws IOException {
-        ProcessBuilder builder =
-                new ProcessBuilder(program("xmpp"), "--node", data(node).toString());
-        builder.command().addAll(List.of(words));
-        return ServerProcess.run(builder, "");
+    ClusterConsole console() {
+        return new ClusterConsole(List.of(data(0), data(1), data(2)));
     }
 
     /** Returns the resource usage of each node so far. */
@@ -160,16 +149,6 @@ final class IdleCluster implements AutoCloseable {
             costs.add(ResourceUsage.of(node.ids()));
         }
         return costs;
-    }
-
-    /** Returns the index of the leader, or -1 if there is none. */
-    int leader() throws IOException {
-        for (int i = 0; i < nodes.size(); i++) {
-            if (runCommand(i, "cluster", "status").startsWith("State: LEADER")) {
-                return i;
-            }
-        }
-        return -1;
     }
 
     List<Long> ids() {

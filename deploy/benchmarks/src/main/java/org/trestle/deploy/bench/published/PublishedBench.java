@@ -18,7 +18,7 @@ import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.turn.TurnBench;
 import org.trestle.deploy.bench.xmpp.EdgeCostWorkload;
-import org.trestle.deploy.bench.xmpp.RoomMessageWorkload;
+import org.trestle.deploy.bench.xmpp.LargeRoomWorkloads;
 import org.trestle.runtime.shell.BuildInfo;
 
 /** The entry point of {@code deploy/bench published}. */
@@ -164,7 +164,7 @@ public final class PublishedBench {
                 servers.add(new TrestleXmppServer(name, release, scratch.resolve("baseline"), 3, true, settings)));
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("trestle"), 3, settings));
         List<Workload<? super TrestleXmppServer>> workloads = List.of(
-                new RoomMessageWorkload(warmUp, seconds),
+                LargeRoomWorkloads.messages(warmUp, false, seconds),
                 new EdgeCostWorkload(scratch, warmUp, seconds),
                 new ReconnectStormWorkload(FAILOVER_SESSIONS, false));
         Results results = new BenchmarkRunner(System.out).run(servers, workloads, options.number("--samples", 1, 1));

@@ -11,8 +11,6 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +45,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     private static final Duration RECORDING_TIMEOUT = Duration.ofMinutes(5);
     private static final int UNCOMMIT_MILLIS = 1500;
-    private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
 
     private final String name;
     private final Path distribution;
@@ -127,59 +124,34 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                     "tls { key = \"" + shared.key() + "\", certificate = \"" + shared.certificate() + "\" }";
         }
         startAgain();
-        runCommand(0, "", "domain", domain());
-        if (nodes.size() > 1) {
-            runCommand(0, "", "cluster", "initialize");
-        }
-        for (int i = 1; i < nodes.size(); i++) {
-            Matcher token = TOKEN.matcher(runCommand(0, "", "cluster", "invite"));
-            if (!token.find()) {
-                throw new IOException("no token in the answer to invite");
-            }
-            runCommand(i, "", "cluster", "join", settings.host(0) + ":" + CLUSTER, token.group(), "--force");
-        }
+        console().form(domain(), settings.host(0) + ":" + CLUSTER);
         StringBuilder users = new StringBuilder();
         for (String account : settings.accounts()) {
             users.append("%s@%s,%s%n".formatted(account, domain(), PASSWORD));
         }
         Path csv = directory.resolve("users.csv");
         Files.writeString(csv, users);
-        runCommand(0, "", "user", "import", csv.toString());
+        runCommand("", "user", "import", csv.toString());
         for (int first = 0; settings.department() > 0 && first < settings.users(); first += settings.department()) {
-            runCommand(0, "", "group", "add", "Department " + first);
+            runCommand("", "group", "add", "Department " + first);
             List<String> words = new ArrayList<>(List.of("group", "member", "add", "Department " + first));
             words.addAll(settings.departmentOf(first));
-            runCommand(0, "", words.toArray(String[]::new));
+            runCommand("", words.toArray(String[]::new));
         }
         for (int i = 1; i <= 2; i++) {
-            runCommand(0, SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
+            runCommand(SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
         }
         if (settings.archives() == ServerSettings.Archives.OFF && hasArchives()) {
-            runCommand(0, "", "archive", "off");
+            runCommand("", "archive", "off");
         } else if (hasArchives()) {
-            // The quota determines each sender's daily limit, which a fast machine could otherwise reach.
-            runCommand(0, "", "store", "limits", "--archive", "64G");
-            awaitStore();
+            console().prepareArchives(nodes.size());
         }
         if (settings.federates()) {
             ServerSettings remote = settings.remote();
-            runCommand(0, "", "federation", "mode", "allow-list");
-            runCommand(0, "", "federation", "allow", domainOf(remote), "--route", remote.host(0), "--any-certificate");
+            runCommand("", "federation", "mode", "allow-list");
+            runCommand("", "federation", "allow", domainOf(remote), "--route", remote.host(0), "--any-certificate");
             for (String limit : List.of("rate-kib", "total-rate-kib", "stored-mib", "total-stored-mib")) {
-                runCommand(0, "", "federation", "limit", limit, UNLIMITED);
-            }
-        }
-    }
-
-    /** Waits until every node accepts archived messages, which a node that has just joined may refuse. */
-    private void awaitStore() throws IOException {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        for (int node = 0; node < nodes.size(); ) {
-            String status = runCommand(node, "", "store", "status", "--json");
-            if (status.contains("\"acceptsData\":true")) {
-                node++;
-            } else if (System.nanoTime() > deadline) {
-                throw new IOException("the store accepts no data: " + status);
+                runCommand("", "federation", "limit", limit, UNLIMITED);
             }
         }
     }
@@ -208,7 +180,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         }
         Path csv = directory.resolve("contacts.csv");
         Files.writeString(csv, contacts);
-        runCommand(0, "", "user", "import-contacts", csv.toString());
+        runCommand("", "user", "import-contacts", csv.toString());
         rostersCreated = true;
     }
 
@@ -277,7 +249,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     public ServerProcess startConnector(int component) throws IOException {
         Path home = ServerProcess.recreateDirectory(directory.resolve("connector"));
         String config = home.resolve("connector.conf").toString();
-        console("connector", "init", "bridge" + component, "--output", config);
+        runTrestle("connector", "init", "bridge" + component, "--output", config);
         ServerProcess connector = new ServerProcess();
         connector.start(
                 new ProcessBuilder(distribution.resolve("bin/trestle").toString(), "connector", "--config", config)
@@ -305,12 +277,13 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         return ResourceUsage.of(processes()).memoryBytes();
     }
 
-    /** Returns what all nodes have logged so far. */
-    public List<String> logLines() throws IOException {
+    /** Returns the log lines in which a node has fenced itself or declared another one lost. */
+    public List<String> fencings() throws IOException {
         List<String> lines = new ArrayList<>();
         for (int node = 0; node < nodes.size(); node++) {
             lines.addAll(Files.readAllLines(directory.resolve("log" + node)));
         }
+        lines.removeIf(line -> !line.contains("fenced") && !line.contains(" is lost"));
         return lines;
     }
 
@@ -318,22 +291,25 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         return directory.resolve("data" + node);
     }
 
+    public ClusterConsole console() {
+        return new ClusterConsole(
+                IntStream.range(0, nodes.size()).mapToObj(this::data).toList());
+    }
+
     /** Runs a command of the program {@code trestle} on the first node. */
-    public void console(String... arguments) throws IOException {
-        runProgram("trestle", 0, "", arguments);
+    public void runTrestle(String... arguments) throws IOException {
+        runProgram("trestle", "", arguments);
     }
 
-    private String runCommand(int node, String input, String... arguments) throws IOException {
-        return runProgram("xmpp", node, input, arguments);
+    private void runCommand(String input, String... arguments) throws IOException {
+        runProgram("xmpp", input, arguments);
     }
 
-    private String runProgram(String program, int node, String input, String... arguments) throws IOException {
+    private void runProgram(String program, String input, String... arguments) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
-                distribution.resolve("bin").resolve(program).toString(),
-                "--node",
-                data(node).toString());
+                distribution.resolve("bin").resolve(program).toString(), "--node", data(0).toString());
         builder.command().addAll(List.of(arguments));
-        return ServerProcess.run(builder, input);
+        ServerProcess.run(builder, input);
     }
 
     @Override
@@ -394,11 +370,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     @Override
     public boolean takesAllTraffic() {
         return allTraffic;
-    }
-
-    @Override
-    public InetSocketAddress otherClients() {
-        return new InetSocketAddress(settings.host(nodes.size() - 1), CLIENTS);
     }
 
     @Override

@@ -57,14 +57,6 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
     /** Returns the address for components, without TLS. */
     InetSocketAddress components();
 
-    /**
-     * Returns the address to which the clients that receive messages connect. In a cluster, it is on a different node
-     * than {@link #clients}.
-     */
-    default InetSocketAddress otherClients() {
-        return clients();
-    }
-
     /** Returns the client address of every node. */
     default List<InetSocketAddress> clientsOfAll() {
         return List.of(clients());

@@ -11,16 +11,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.trestle.deploy.bench.ServerProcess;
 import org.trestle.deploy.bench.client.ClientEndpoint;
+import org.trestle.deploy.bench.client.ClientTransport;
+import org.trestle.deploy.bench.server.ClusterConsole;
 import org.trestle.deploy.bench.sites.SiteNetwork.Host;
-import org.trestle.deploy.bridge.NodeConsoleSocketClient;
 
 /** A cluster with equally many nodes in two sites, and a witness in a third. */
 final class SiteCluster implements AutoCloseable {
@@ -29,8 +26,6 @@ final class SiteCluster implements AutoCloseable {
     static final String THIRD = "third";
 
     private static final int CLIENT_PORT = 5222;
-    private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
-    private static final Pattern TERM = Pattern.compile("\"term\":(\\d+)");
 
     private final Path distribution;
     private final Path directory;
@@ -68,15 +63,7 @@ final class SiteCluster implements AutoCloseable {
             member.getValue().awaitFile(data(member.getKey()).resolve("admin.sock"));
         }
         Host first = servers.get(0);
-        command(first, "domain", DOMAIN);
-        command(first, "cluster", "initialize");
-        for (Host member : List.copyOf(members.keySet()).subList(1, members.size())) {
-            Matcher token = TOKEN.matcher(command(first, "cluster", "invite"));
-            if (!token.find()) {
-                throw new IOException("no token in the answer to invite");
-            }
-            command(member, "cluster", "join", first.address(), token.group(), "--force");
-        }
+        console().form(DOMAIN, first.address());
         Path csv = Files.writeString(
                 directory.resolve("users.csv"),
                 IntStream.range(0, users)
@@ -85,11 +72,7 @@ final class SiteCluster implements AutoCloseable {
         String program = distribution.resolve("bin/xmpp").toString();
         ServerProcess.run(
                 new ProcessBuilder(program, "--node", data(first).toString(), "user", "import", csv.toString()), "");
-        // The quota determines each sender's daily limit, which a fast machine could otherwise reach.
-        command(first, "store", "limits", "--archive", "64G");
-        for (Host server : servers) {
-            awaitStore(server);
-        }
+        console().prepareArchives(servers.size());
     }
 
     private void launch(Host host, ServerProcess process, String options) throws IOException {
@@ -115,16 +98,6 @@ final class SiteCluster implements AutoCloseable {
         process.start(builder, logs.resolve(host.name() + ".log"));
     }
 
-    private void awaitStore(Host server) throws IOException {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!command(server, "store", "status", "--json").contains("\"acceptsData\":true")) {
-            if (System.nanoTime() > deadline) {
-                throw new IOException("the store accepts no data: " + command(server, "store", "status"));
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
-        }
-    }
-
     /** Returns the nodes that serve clients. Their sites alternate. */
     List<Host> servers() {
         return servers;
@@ -133,20 +106,14 @@ final class SiteCluster implements AutoCloseable {
     /** Returns the client port of each of the {@link #servers}. */
     List<ClientEndpoint> endpoints() {
         return servers.stream()
-                .map(host ->
-                        new ClientEndpoint(new InetSocketAddress(host.address(), CLIENT_PORT), DOMAIN, false, users))
+                .map(host -> new ClientEndpoint(
+                        new InetSocketAddress(host.address(), CLIENT_PORT), DOMAIN, ClientTransport.TLS, users))
                 .toList();
     }
 
     Leader leader() throws IOException {
-        for (Host member : members.keySet()) {
-            String status = command(member, "cluster", "status", "--json");
-            Matcher term = TERM.matcher(status);
-            if (status.contains("\"state\":\"LEADER\"") && term.find()) {
-                return new Leader(member, Long.parseLong(term.group(1)));
-            }
-        }
-        throw new IOException("the cluster has no leader");
+        return new Leader(
+                List.copyOf(members.keySet()).get(console().leader()), console().term());
     }
 
     List<Long> processes() {
@@ -163,12 +130,8 @@ final class SiteCluster implements AutoCloseable {
         return directory.resolve(host.name());
     }
 
-    private String command(Host host, String... words) throws IOException {
-        NodeConsoleSocketClient.Answer answer = NodeConsoleSocketClient.execute(data(host), words);
-        if (!answer.success()) {
-            throw new IOException(host.name() + ": " + String.join(" ", words) + " failed: " + answer.text());
-        }
-        return answer.text();
+    private ClusterConsole console() {
+        return new ClusterConsole(members.keySet().stream().map(this::data).toList());
     }
 
     @Override

@@ -52,11 +52,10 @@ public final class SitesBench {
                     arguments.number("--warm-up", 90, 0),
                     arguments.number("--seconds", 20, 1),
                     arguments.text("--option", ""),
-                    Path.of(arguments.text("--output", "deploy/target/bench")));
+                    arguments.output());
             if (options.nodes > MAX_NODES_PER_SITE) {
                 throw new IllegalArgumentException("--nodes must be at most " + MAX_NODES_PER_SITE);
             }
-            arguments.requireConsumed();
             return options;
         }
 
@@ -67,19 +66,7 @@ public final class SitesBench {
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the nodes' data, and the options. */
     public static void main(String[] arguments) throws IOException {
-        BenchmarkArguments words = new BenchmarkArguments(List.of(arguments).subList(2, arguments.length));
-        if (words.flag("--help")) {
-            System.out.print(USAGE);
-            return;
-        }
-        Options options;
-        try {
-            options = Options.parse(words);
-        } catch (IllegalArgumentException invalid) {
-            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
-            System.exit(2);
-            return;
-        }
+        Options options = BenchmarkArguments.parseOrExit(arguments, USAGE, Options::parse);
         Files.createDirectories(options.output);
         String page = measure(Path.of(arguments[0]), Path.of(arguments[1]), options);
         Files.writeString(options.output.resolve("sites.md"), page);
@@ -94,7 +81,7 @@ public final class SitesBench {
         Path logs = ServerProcess.recreateDirectory(options.output.resolve("sites-logs"));
         try (SiteNetwork network = SiteNetwork.open(List.of(SiteCluster.EAST, SiteCluster.WEST, SiteCluster.THIRD));
                 SiteCluster cluster = new SiteCluster(distribution, scratch, logs, network, options.nodes);
-                LoadGenerator generator = new LoadGenerator(CLIENT_NETWORK)) {
+                LoadGenerator generator = new LoadGenerator(CLIENT_NETWORK, 0)) {
             network.setRoundTrip(Duration.ofMillis(options.roundTrips.get(0)));
             System.out.println("starting the cluster; its logs are in " + logs);
             cluster.start(options.text, 1 + options.clients() / SESSIONS_PER_ACCOUNT);

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.client.ChatRoom;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
@@ -20,8 +21,6 @@ final class SitesWorkload {
     private static final Duration SETTLE = Duration.ofSeconds(2);
     /** The nodes use the minimum of their last eight pings, which are 2 s apart, as the round-trip time. */
     private static final Duration LONGER_DELAY_IS_NOTICED = Duration.ofSeconds(18);
-
-    private static final int PARALLEL_OPENINGS = 100;
 
     private final SiteNetwork network;
     private final SiteCluster cluster;
@@ -54,7 +53,7 @@ final class SitesWorkload {
             String leader,
             long terms) {
         double messagesPerSecond() {
-            return saturated.messages() / saturated.cpu().seconds();
+            return saturated.perSecond();
         }
     }
 
@@ -72,20 +71,9 @@ final class SitesWorkload {
         senders = roomCount * size;
         generator.retryRefusedStanzas(true);
         List<ResumableClient> clients = generator.login(cluster.endpoints(), senders);
-        List<SpanningRoom> rooms = new ArrayList<>();
-        generator.run(() -> {
-            for (int i = 0; i < roomCount; i++) {
-                rooms.add(
-                        new SpanningRoom(i, clients.subList(i * size, (i + 1) * size), this::record, generator::fail));
-            }
-        });
-        generator.forEach(roomCount, PARALLEL_OPENINGS, i -> rooms.get(i).open(), "the opening of the rooms");
-        // Consecutive messages are sent in different rooms, and their sites alternate.
-        for (int round = 0; round < size; round++) {
-            for (int i = 0; i < roomCount; i++) {
-                driver.add(List.of(rooms.get(i).senders().get((i + round) % size)));
-            }
-        }
+        List<ChatRoom> rooms = ChatRoom.open(generator, "room", clients, size);
+        generator.run(() -> rooms.forEach(room -> room.messages().onDelivery(this::record)));
+        driver.add(ChatRoom.interleave(rooms));
     }
 
     private void record(int sender, int recipient, long nanos) {

@@ -3,11 +3,9 @@ package org.trestle.deploy.bench.turn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
+import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.Results;
@@ -49,49 +47,32 @@ public final class TurnBench {
 
     private TurnBench() {}
 
-    /** The command-line options. */
-    private static final class Options {
-        private int rounds = 3;
-        private int seconds = 4;
-        private boolean peers = true;
-        private boolean redraw;
-        private final List<Path> coturns = new ArrayList<>();
-        private final Map<String, Path> releases = new LinkedHashMap<>();
-        private Path output = Path.of("deploy/target/bench");
-        private final List<String> only = new ArrayList<>();
-
-        private Options(List<String> arguments) {
-            Iterator<String> remaining = arguments.iterator();
-            while (remaining.hasNext()) {
-                String argument = remaining.next();
-                switch (argument) {
-                    case "--rounds" -> rounds = Integer.parseInt(remaining.next());
-                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
-                    case "--alone" -> peers = false;
-                    case "--redraw" -> redraw = true;
-                    case "--coturn" -> coturns.add(Path.of(remaining.next()));
-                    case "--only" -> only.add(remaining.next());
-                    case "--output" -> output = Path.of(remaining.next());
-                    default -> throw new IllegalArgumentException("there is no option " + argument);
-                }
-            }
+    private record Options(
+            int rounds,
+            int seconds,
+            boolean peers,
+            boolean redraw,
+            Path output,
+            List<String> only,
+            List<Path> coturns) {
+        static Options parse(BenchmarkArguments arguments) {
+            return new Options(
+                    arguments.number("--rounds", 3, 1),
+                    arguments.number("--seconds", 4, 1),
+                    !arguments.flag("--alone"),
+                    arguments.flag("--redraw"),
+                    arguments.output(),
+                    arguments.texts("--only"),
+                    arguments.texts("--coturn").stream().map(Path::of).toList());
         }
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the servers' data, and the options. */
     public static void main(String[] arguments) throws IOException {
-        try {
-            List<String> all = List.of(arguments);
-            run(Path.of(arguments[0]), Path.of(arguments[1]), new Options(all.subList(2, all.size())));
-        } catch (IllegalArgumentException | NoSuchElementException invalid) {
-            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
-            System.exit(2);
-        }
-    }
-
-    private static void run(Path distribution, Path scratch, Options options) throws IOException {
-        Results results =
-                options.redraw ? BenchmarkRunner.read(options.output, NAME) : measured(distribution, scratch, options);
+        Options options = BenchmarkArguments.parseOrExit(arguments, USAGE, Options::parse);
+        Results results = options.redraw
+                ? BenchmarkRunner.read(options.output, NAME)
+                : measured(Path.of(arguments[0]), Map.of(), Path.of(arguments[1]), options);
         write(options.output, results);
         System.out.println();
         System.out.println(results.table());
@@ -112,15 +93,14 @@ public final class TurnBench {
             Path distribution, Map<String, Path> releases, Path scratch, int seconds, int rounds) throws IOException {
         List<String> options = List.of(
                 "--rounds", Integer.toString(rounds), "--seconds", Integer.toString(seconds), "--only", SINGLE_PACKETS);
-        Options parsed = new Options(options);
-        parsed.releases.putAll(releases);
-        return measured(distribution, scratch, parsed);
+        return measured(distribution, releases, scratch, Options.parse(new BenchmarkArguments(options)));
     }
 
-    private static Results measured(Path distribution, Path scratch, Options options) throws IOException {
+    private static Results measured(Path distribution, Map<String, Path> releases, Path scratch, Options options)
+            throws IOException {
         CpuAffinity.pinToOtherCores();
         List<TurnBenchmarkServer> servers = new ArrayList<>();
-        options.releases.forEach((name, release) ->
+        releases.forEach((name, release) ->
                 servers.add(new TrestleTurnServer(name, release, scratch.resolve("release" + servers.size()))));
         servers.add(new TrestleTurnServer(distribution, scratch.resolve("trestle")));
         servers.addAll(coturns(options, scratch));

@@ -4,18 +4,22 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.NoSuchElementException;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
+import org.trestle.deploy.bench.client.ClientEndpoint;
+import org.trestle.deploy.bench.client.ClientTransport;
+import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.TrafficDriver;
+import org.trestle.deploy.bench.client.TrafficMeasurement;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 
 /**
@@ -44,30 +48,13 @@ public final class EdgeBench {
 
     private EdgeBench() {}
 
-    record Options(
-            int connections,
-            int warmUpSeconds,
-            int rounds,
-            @Nullable Path page) {
-        static Options of(List<String> words) {
-            int connections = 10_000;
-            int warmUp = 20;
-            int rounds = 5;
-            Path page = null;
-            for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
-                String word = rest.next();
-                switch (word) {
-                    case "--connections" -> connections = Integer.parseInt(rest.next());
-                    case "--warm-up" -> warmUp = Integer.parseInt(rest.next());
-                    case "--rounds" -> rounds = Integer.parseInt(rest.next());
-                    case "--page" -> page = Path.of(rest.next());
-                    default -> throw new IllegalArgumentException("there is no option " + word);
-                }
-            }
-            if (connections < 1 || warmUp < 1 || rounds < 1) {
-                throw new IllegalArgumentException("all numbers must be at least 1");
-            }
-            return new Options(connections, warmUp, rounds, page);
+    record Options(int connections, int warmUpSeconds, int rounds, String page) {
+        static Options parse(BenchmarkArguments arguments) {
+            return new Options(
+                    arguments.number("--connections", 10_000, 1),
+                    arguments.number("--warm-up", 20, 1),
+                    arguments.number("--rounds", 5, 1),
+                    arguments.text("--page", ""));
         }
     }
 
@@ -100,15 +87,7 @@ public final class EdgeBench {
 
     /** Arguments: the distribution, a directory for the servers' data, then the options. Exits with 1 if a target is missed. */
     public static void main(String[] words) throws IOException {
-        Options options;
-        try {
-            options = Options.of(List.of(words).subList(2, words.length));
-        } catch (IllegalArgumentException | NoSuchElementException wrong) {
-            System.err.print("bench: " + (wrong.getMessage() == null ? "an option lacks its value" : wrong.getMessage())
-                    + "\n" + USAGE);
-            System.exit(2);
-            return;
-        }
+        Options options = BenchmarkArguments.parseOrExit(words, USAGE, Options::parse);
         Matcher haproxy = Pattern.compile("version ([\\d.]+)").matcher(ServerProcess.outputOrEmpty("haproxy", "-v"));
         if (!haproxy.find()) {
             System.err.println("bench: HAProxy is not installed; run \"deploy/bench --install\"");
@@ -127,8 +106,8 @@ public final class EdgeBench {
                 options.rounds);
         String page = page(result, conditions);
         System.out.print(page);
-        if (options.page != null) {
-            Files.writeString(options.page, page);
+        if (!options.page.isEmpty()) {
+            Files.writeString(Path.of(options.page), page);
         }
         System.exit(result.meetsTargets() ? 0 : 1);
     }
@@ -140,7 +119,7 @@ public final class EdgeBench {
             node.start();
             edge.startEdge(distribution, scratch, node);
             haproxy.startHaproxy(scratch);
-            Memory memory = idleMemory(edge, options.connections);
+            Memory memory = idleMemory(node, edge, options.connections);
             List<Comparison> comparisons = new ArrayList<>();
             for (int window : WINDOWS) {
                 comparisons.add(compare(node, haproxy, edge, window, options));
@@ -151,16 +130,13 @@ public final class EdgeBench {
         }
     }
 
-    private static Memory idleMemory(ForwardingProxy edge, int connections) throws IOException {
-        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
+    private static Memory idleMemory(TrestleXmppServer node, ForwardingProxy edge, int connections) throws IOException {
+        try (LoadGenerator generator = new LoadGenerator()) {
             long before = ResourceUsage.of(edge.processes()).memoryBytes();
-            List<LoadGeneratorConnection> streams =
-                    LoginWorkload.logins(load, edge.clients(), ClientTransport.TLS, connections, "idle");
-            ThroughputWorkload.after(load, SETTLE_SECONDS);
+            LoginWorkloads.login(generator, endpoint(node, edge.clients()), connections);
+            generator.pause(Duration.ofSeconds(SETTLE_SECONDS));
             long after = ResourceUsage.of(edge.processes()).memoryBytes();
-            if (!streams.stream().allMatch(stream -> stream.channel().isActive())) {
-                throw new IOException("an idle connection was closed during the measurement");
-            }
+            generator.endSessions();
             return new Memory(connections, before, after);
         }
     }
@@ -172,62 +148,49 @@ public final class EdgeBench {
     private static Comparison compare(
             TrestleXmppServer node, ForwardingProxy haproxy, ForwardingProxy edge, int window, Options options)
             throws IOException {
-        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
-            List<WindowedMessageSender> direct = pairs(load, node.clients(), "direct", window);
-            List<WindowedMessageSender> proxied = pairs(load, haproxy.clients(), "haproxy", window);
-            List<WindowedMessageSender> tunnelled = pairs(load, edge.clients(), "edge", window);
-            int warmUp = Math.max(1, options.warmUpSeconds / WINDOWS.size());
-            round(load, tunnelled, warmUp, edge.processes(), node);
+        try (LoadGenerator generator = new LoadGenerator()) {
+            Route direct = connect(generator, node, node.clients(), List.of(), window);
+            Route proxied = connect(generator, node, haproxy.clients(), haproxy.processes(), window);
+            Route tunnelled = connect(generator, node, edge.clients(), edge.processes(), window);
+            tunnelled.measure(Math.max(1, options.warmUpSeconds / WINDOWS.size()));
             Comparison result = new Comparison(window, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
             for (int i = 0; i < options.rounds; i++) {
-                result.direct.add(round(load, direct, ROUND_SECONDS, List.of(), node));
-                result.haproxy.add(round(load, proxied, ROUND_SECONDS, haproxy.processes(), node));
-                result.edge.add(round(load, tunnelled, ROUND_SECONDS, edge.processes(), node));
+                result.direct.add(direct.measure(ROUND_SECONDS));
+                result.haproxy.add(proxied.measure(ROUND_SECONDS));
+                result.edge.add(tunnelled.measure(ROUND_SECONDS));
             }
-            for (List<WindowedMessageSender> flows : List.of(direct, proxied, tunnelled)) {
-                ThroughputWorkload.awaitDelivery(load, flows);
-                ThroughputWorkload.on(load, () -> flows.forEach(WindowedMessageSender::release));
-            }
+            generator.endSessions();
             return result;
         }
     }
 
-    static List<WindowedMessageSender> pairs(
-            XmppLoadGenerator load, InetSocketAddress address, String resource, int window) throws IOException {
-        List<WindowedMessageSender> flows = new ArrayList<>();
-        for (int i = 0; i < ThroughputWorkload.PAIRS; i++) {
-            int recipient = ThroughputWorkload.PAIRS + i;
-            LoadGeneratorConnection sender = load.login(address, ClientTransport.TLS, "u" + i, resource);
-            LoadGeneratorConnection receiver = load.login(address, ClientTransport.TLS, "u" + recipient, resource);
-            WindowedMessageSender flow = new WindowedMessageSender(
-                    sender, ThroughputWorkload.message("", ThroughputWorkload.user(recipient, resource)), window, null);
-            receiver.count(flow::arrived);
-            flows.add(flow);
-        }
-        return flows;
+    /** The pairs of clients on one path to the node. */
+    interface Route {
+        Round measure(int seconds) throws IOException;
     }
 
-    static Round round(
-            XmppLoadGenerator load,
-            List<WindowedMessageSender> flows,
-            int seconds,
-            List<Long> proxy,
-            TrestleXmppServer node)
+    static Route connect(
+            LoadGenerator generator, TrestleXmppServer node, InetSocketAddress address, List<Long> proxy, int window)
             throws IOException {
-        long receivedBefore = ThroughputWorkload.on(load, flows);
-        long proxyBefore = ResourceUsage.of(proxy).cpuMicros();
-        long nodeBefore = ResourceUsage.of(node.processes()).cpuMicros();
-        ThroughputWorkload.on(load, () -> flows.forEach(WindowedMessageSender::open));
-        ThroughputWorkload.after(load, seconds);
-        ThroughputWorkload.on(load, () -> flows.forEach(WindowedMessageSender::stop));
-        double messages = ThroughputWorkload.on(load, flows) - receivedBefore;
-        if (messages == 0) {
-            throw new IOException("no message arrived within " + seconds + " s");
-        }
-        return new Round(
-                messages / seconds,
-                (ResourceUsage.of(proxy).cpuMicros() - proxyBefore) / messages,
-                (ResourceUsage.of(node.processes()).cpuMicros() - nodeBefore) / messages);
+        TrafficDriver driver = new TrafficDriver(generator, node.processes());
+        driver.add(MessageWorkloads.pairs(generator, endpoint(node, address), endpoint(node, address)), window);
+        return seconds -> {
+            driver.saturate(MessageWorkloads.FLOWS * window);
+            long before = ResourceUsage.of(proxy).cpuMicros();
+            TrafficMeasurement measured = driver.measure(seconds);
+            double proxyMicros = ResourceUsage.of(proxy).cpuMicros() - before;
+            driver.drain();
+            return new Round(measured.perSecond(), proxyMicros / measured.messages(), measured.microsPerMessage());
+        };
+    }
+
+    private static ClientEndpoint endpoint(TrestleXmppServer node, InetSocketAddress address) {
+        return new ClientEndpoint(
+                        address,
+                        node.domain(),
+                        ClientTransport.TLS,
+                        node.settings().users())
+                .withStanzasPerAck(0);
     }
 
     private static double median(List<Round> rounds, ToDoubleFunction<Round> value) {

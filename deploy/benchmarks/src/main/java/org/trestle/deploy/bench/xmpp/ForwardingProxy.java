@@ -42,7 +42,7 @@ final class ForwardingProxy implements AutoCloseable {
                 new ProcessBuilder(program, "edge", "run", "--config", config.toString()),
                 directory.resolve("edge.log"));
         process.awaitPort(new InetSocketAddress(host, TUNNEL_PORT));
-        server.console("edge", "add", "edge1", host + ":" + TUNNEL_PORT, instructions[instructions.length - 1]);
+        server.runTrestle("edge", "add", "edge1", host + ":" + TUNNEL_PORT, instructions[instructions.length - 1]);
         process.awaitPort(clients);
     }
 

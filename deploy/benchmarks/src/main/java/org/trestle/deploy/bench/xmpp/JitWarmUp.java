@@ -1,8 +1,10 @@
 package org.trestle.deploy.bench.xmpp;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
-import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.client.CpuTimeSample;
+import org.trestle.deploy.bench.client.LoadGenerator;
 
 /**
  * Delays a measurement until the server has finished JIT compilation, which is a one-time cost rather than a cost per
@@ -22,22 +24,17 @@ final class JitWarmUp {
     /**
      * Continues the load until the compilers are almost idle. Returns immediately for a server without a JIT compiler.
      */
-    static void await(XmppLoadGenerator load, List<Long> processes) throws IOException {
+    static void await(LoadGenerator generator, List<Long> processes) throws IOException {
         for (int seconds = 0; seconds < MAX_SECONDS; seconds += POLL_SECONDS) {
-            long compiling = micros(processes);
-            if (compiling == 0) {
+            CpuTimeSample before = CpuTimeSample.take(processes);
+            if (before.compilerMicros() == 0) {
                 return;
             }
-            long all = ResourceUsage.of(processes).cpuMicros();
-            ThroughputWorkload.after(load, POLL_SECONDS);
-            if (micros(processes) - compiling
-                    < QUIET_SHARE * (ResourceUsage.of(processes).cpuMicros() - all)) {
+            generator.pause(Duration.ofSeconds(POLL_SECONDS));
+            CpuTimeSample used = CpuTimeSample.take(processes).since(before);
+            if (used.compilerMicros() < QUIET_SHARE * used.serverMicros()) {
                 return;
             }
         }
-    }
-
-    private static long micros(List<Long> processes) throws IOException {
-        return ResourceUsage.threadMicros(processes, "CompilerThre");
     }
 }

@@ -3,13 +3,19 @@ package org.trestle.deploy.bench.xmpp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.NoSuchElementException;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.client.ClientEndpoint;
+import org.trestle.deploy.bench.client.ClientTransport;
+import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.MessageTracker;
+import org.trestle.deploy.bench.client.ResumableClient;
+import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
-import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
 /**
  * Measures the peak login rate of one node in a three-node cluster, and then overloads that node with a multiple of
@@ -36,23 +42,11 @@ public final class OverloadBench {
     private OverloadBench() {}
 
     record Options(Duration warmUp, Duration phase, int factor) {
-        static Options of(List<String> arguments) {
-            int warmUp = 60;
-            int seconds = 20;
-            int factor = 10;
-            for (Iterator<String> remaining = arguments.iterator(); remaining.hasNext(); ) {
-                String argument = remaining.next();
-                switch (argument) {
-                    case "--warm-up" -> warmUp = Integer.parseInt(remaining.next());
-                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
-                    case "--factor" -> factor = Integer.parseInt(remaining.next());
-                    default -> throw new IllegalArgumentException("there is no option " + argument);
-                }
-            }
-            if (warmUp < 1 || seconds < 1 || factor < 1) {
-                throw new IllegalArgumentException("all options must be at least 1");
-            }
-            return new Options(Duration.ofSeconds(warmUp), Duration.ofSeconds(seconds), factor);
+        static Options parse(BenchmarkArguments arguments) {
+            return new Options(
+                    Duration.ofSeconds(arguments.number("--warm-up", 60, 1)),
+                    Duration.ofSeconds(arguments.number("--seconds", 20, 1)),
+                    arguments.number("--factor", 10, 1));
         }
     }
 
@@ -61,12 +55,7 @@ public final class OverloadBench {
      *
      * @param cores processors used by the loaded node, by the other two nodes, and by the generator
      */
-    record Phase(
-            String name,
-            double seconds,
-            LoginLoadGenerator.Tally logins,
-            List<Long> roundTripNanos,
-            List<Double> cores) {
+    record Phase(String name, double seconds, LoginFlood logins, List<Long> roundTripNanos, List<Double> cores) {
         double completedPerSecond() {
             return logins.completedInTime / seconds;
         }
@@ -80,10 +69,9 @@ public final class OverloadBench {
      * The result of the benchmark: the phases before, during and after the overload, and the damage that the overload
      * caused.
      *
-     * @param fencings the log lines in which a node fenced itself or declared another node lost
-     * @param disconnected the number of previously logged-in clients that lost their connection
+     * @param incidents the fenced or lost nodes, and the disconnections and errors of established clients
      */
-    record Result(Phase before, Phase overload, Phase after, List<String> fencings, long disconnected) {
+    record Result(Phase before, Phase overload, Phase after, List<String> incidents) {
         /**
          * Returns the higher of the peak login rates measured before and after the overload. Goodput is reported as a
          * fraction of the peak, so using the higher rate keeps the result conservative.
@@ -97,7 +85,7 @@ public final class OverloadBench {
         }
 
         boolean safe() {
-            return fencings.isEmpty() && disconnected == 0 && overload.logins.count(Outcome.FAILED) == 0;
+            return incidents.isEmpty() && overload.logins.failures.isEmpty();
         }
     }
 
@@ -106,15 +94,7 @@ public final class OverloadBench {
      * the nodes' data, and the options.
      */
     public static void main(String[] arguments) throws IOException {
-        List<String> all = List.of(arguments);
-        Options options;
-        try {
-            options = Options.of(all.subList(2, all.size()));
-        } catch (IllegalArgumentException | NoSuchElementException invalid) {
-            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
-            System.exit(2);
-            return;
-        }
+        Options options = BenchmarkArguments.parseOrExit(arguments, USAGE, Options::parse);
         Result result = measure(Path.of(arguments[0]), Path.of(arguments[1]), options);
         System.out.print(report(result));
         System.exit(result.safe() && result.goodput() >= TARGET ? 0 : 1);
@@ -131,58 +111,74 @@ public final class OverloadBench {
     }
 
     private static Result measure(TrestleXmppServer cluster, Options options) throws IOException {
-        try (OverloadLatencyProbeClients established = new OverloadLatencyProbeClients(cluster.clients(), ESTABLISHED);
-                LoginLoadGenerator load = new LoginLoadGenerator(cluster.clients())) {
-            List<String> earlier = cluster.logLines();
+        // The established clients have their own event loop, so that the logins do not delay them in this process.
+        try (LoadGenerator bystanders = new LoadGenerator();
+                LoadGenerator generator = new LoadGenerator(LoadGenerator.LOOPBACK_NETWORK, ESTABLISHED)) {
+            ClientEndpoint node =
+                    ClientEndpoint.unmanaged(cluster, ClientTransport.TLS).get(0);
+            Queue<String> incidents = new ConcurrentLinkedQueue<>();
+            bystanders.onIncident((kind, description) -> incidents.add(description));
+            Queue<Long> roundTrips = establish(bystanders, node);
+            List<String> earlier = cluster.fencings();
+
             Duration third = options.warmUp.dividedBy(3);
-            double cold = load.closedLoop(CONCURRENCY, third).completedInTime / (third.toMillis() / 1e3);
-            // Overload the node during the warm-up too, so that the JIT compiler also compiles the code that refuses
-            // logins.
-            load.openLoop(options.factor * cold, third);
-            load.closedLoop(CONCURRENCY, third);
+            double cold = new LoginFlood(generator, node, third).closedLoop(CONCURRENCY).completedInTime
+                    / (third.toMillis() / 1e3);
+            // Overload the node during the warm-up too, so that the code that refuses logins is compiled.
+            new LoginFlood(generator, node, third).openLoop(options.factor * cold);
+            new LoginFlood(generator, node, third).closedLoop(CONCURRENCY);
 
             Duration time = options.phase;
-            Phase before = phase("Peak, before", time, cluster, established, () -> load.closedLoop(CONCURRENCY, time));
-            double rate = options.factor * before.completedPerSecond();
-            Phase overload = phase("Overload", time, cluster, established, () -> load.openLoop(rate, time));
-            Phase after = phase("Peak, after", time, cluster, established, () -> load.closedLoop(CONCURRENCY, time));
-            List<String> fencings = cluster.logLines().stream()
-                    .filter(line -> line.contains("fenced") || line.contains(" is lost"))
-                    .filter(line -> !earlier.contains(line))
-                    .toList();
-            return new Result(before, overload, after, fencings, established.disconnected());
+            Load peak = () -> new LoginFlood(generator, node, time).closedLoop(CONCURRENCY);
+            Phase before = phase("Peak, before", time, cluster, roundTrips, peak);
+            Load flood =
+                    () -> new LoginFlood(generator, node, time).openLoop(options.factor * before.completedPerSecond());
+            Phase overload = phase("Overload", time, cluster, roundTrips, flood);
+            Phase after = phase("Peak, after", time, cluster, roundTrips, peak);
+            cluster.fencings().stream().filter(line -> !earlier.contains(line)).forEach(incidents::add);
+            return new Result(before, overload, after, List.copyOf(incidents));
         }
     }
 
+    /** Logs in clients that each send themselves two messages per second, and returns the queue for their delays. */
+    private static Queue<Long> establish(LoadGenerator generator, ClientEndpoint node) throws IOException {
+        Queue<Long> roundTripNanos = new ConcurrentLinkedQueue<>();
+        TrafficDriver driver = new TrafficDriver(generator, List.of());
+        for (ResumableClient client : generator.login(List.of(node), ESTABLISHED)) {
+            MessageTracker tracker = new MessageTracker(1, generator::fail);
+            tracker.onDelivery((sender, recipient, nanos) -> roundTripNanos.add(nanos));
+            driver.add(List.of(tracker.addSender(MessageWorkloads.chat(client, client.jid()))));
+            generator.run(() -> client.onStanza(tracker.recipient(0)));
+        }
+        driver.paceEvenly(2 * ESTABLISHED);
+        return roundTripNanos;
+    }
+
     private interface Load {
-        LoginLoadGenerator.Tally run() throws IOException;
+        LoginFlood run() throws IOException;
     }
 
     private static Phase phase(
-            String name,
-            Duration duration,
-            TrestleXmppServer cluster,
-            OverloadLatencyProbeClients established,
-            Load load)
+            String name, Duration duration, TrestleXmppServer cluster, Queue<Long> roundTrips, Load load)
             throws IOException {
         List<Long> nodes = cluster.processes();
         List<List<Long>> groups = List.of(
                 nodes.subList(0, 1),
                 nodes.subList(1, nodes.size()),
                 List.of(ProcessHandle.current().pid()));
-        established.takeRoundTrips();
+        roundTrips.clear();
         long[] micros = new long[groups.size()];
         for (int i = 0; i < micros.length; i++) {
             micros[i] = ResourceUsage.of(groups.get(i)).cpuMicros();
         }
         long start = System.nanoTime();
-        LoginLoadGenerator.Tally logins = load.run();
+        LoginFlood logins = load.run();
         double elapsedMicros = (System.nanoTime() - start) / 1e3;
         Double[] cores = new Double[micros.length];
         for (int i = 0; i < micros.length; i++) {
             cores[i] = (ResourceUsage.of(groups.get(i)).cpuMicros() - micros[i]) / elapsedMicros;
         }
-        return new Phase(name, duration.toMillis() / 1e3, logins, established.takeRoundTrips(), List.of(cores));
+        return new Phase(name, duration.toMillis() / 1e3, logins, List.copyOf(roundTrips), List.of(cores));
     }
 
     static String report(Result result) {
@@ -196,9 +192,9 @@ public final class OverloadBench {
                     phase.name,
                     phase.arrivalsPerSecond(),
                     phase.completedPerSecond(),
-                    phase.logins.count(Outcome.REFUSED),
-                    phase.logins.count(Outcome.FAILED),
-                    phase.logins.count(Outcome.TIMED_OUT),
+                    phase.logins.refusalNanos.size(),
+                    phase.logins.failures.size(),
+                    phase.logins.timeouts,
                     percentiles(phase.logins.loginNanos),
                     percentiles(phase.logins.refusalNanos),
                     percentiles(phase.roundTripNanos),
@@ -209,17 +205,15 @@ public final class OverloadBench {
         text.append(String.format(
                 Locale.ROOT,
                 "%nAt %.1f times the peak rate, completed logins were %.0f %% of the peak (target: %.0f %%).%n"
-                        + "Fenced or lost nodes: %d. Established clients disconnected: %d of %d.%n",
+                        + "Fencings, and disconnections or errors of established clients: %d.%n",
                 result.overload.arrivalsPerSecond() / result.peak(),
                 100 * result.goodput(),
                 100 * TARGET,
-                result.fencings.size(),
-                result.disconnected,
-                ESTABLISHED));
-        result.fencings.forEach(line -> text.append(line).append('\n'));
-        if (!result.overload.logins.firstFailure.isEmpty()) {
+                result.incidents.size()));
+        result.incidents.forEach(line -> text.append(line).append('\n'));
+        if (!result.overload.logins.failures.isEmpty()) {
             text.append("First failure: ")
-                    .append(result.overload.logins.firstFailure)
+                    .append(result.overload.logins.failures.get(0))
                     .append('\n');
         }
         return text.toString();

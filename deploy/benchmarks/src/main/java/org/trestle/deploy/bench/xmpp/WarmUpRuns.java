@@ -1,7 +1,9 @@
 package org.trestle.deploy.bench.xmpp;
 
 import java.io.IOException;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import org.trestle.deploy.bench.client.CpuTimeSample;
 
 /** Warms up a server's JIT compiler by repeating a workload until its cost stops falling. */
 final class WarmUpRuns {
@@ -11,7 +13,7 @@ final class WarmUpRuns {
 
     /** The workload that is repeated. Each call runs it once and returns the CPU time that the server used. */
     interface Once {
-        double cpuMicros() throws IOException;
+        CpuTimeSample run() throws IOException;
     }
 
     private WarmUpRuns() {}
@@ -27,11 +29,21 @@ final class WarmUpRuns {
         int runsWithoutGain = 0;
         int rehearsals = 0;
         while (System.nanoTime() < late && (runsWithoutGain < 3 || rehearsals < MIN_RUNS)) {
-            double micros = once.cpuMicros();
+            double micros = once.run().serverMicros();
             runsWithoutGain = micros > least * IMPROVEMENT_THRESHOLD ? runsWithoutGain + 1 : 0;
             least = Math.min(least, micros);
             rehearsals++;
         }
         return rehearsals;
+    }
+
+    /** Describes the measured run, which ended when the last presence had arrived. */
+    static String describe(CpuTimeSample used, int rehearsals) {
+        return String.format(
+                Locale.ROOT,
+                "%,d ms in total, last presence after %.1f s; %d warm-up runs",
+                used.serverMicros() / 1000,
+                used.seconds(),
+                rehearsals);
     }
 }

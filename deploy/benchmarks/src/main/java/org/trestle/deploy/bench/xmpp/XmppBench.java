@@ -3,10 +3,8 @@ package org.trestle.deploy.bench.xmpp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.NoSuchElementException;
-import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
@@ -47,56 +45,38 @@ public final class XmppBench {
 
     private XmppBench() {}
 
-    /** The command-line options. */
-    private static final class Options {
-        private int rounds = 3;
-        private int seconds = 4;
-        private boolean peers = true;
-        private boolean twoNodes;
-        private boolean redraw;
-        private @Nullable Path baseline;
-        private String name = "xmpp";
-        private Path output = Path.of("deploy/target/bench");
-        private final List<String> only = new ArrayList<>();
-        private final List<String> servers = new ArrayList<>();
-
-        private Options(List<String> arguments) {
-            Iterator<String> remaining = arguments.iterator();
-            while (remaining.hasNext()) {
-                String argument = remaining.next();
-                switch (argument) {
-                    case "--rounds" -> rounds = Integer.parseInt(remaining.next());
-                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
-                    case "--alone" -> peers = false;
-                    case "--baseline" -> baseline = Path.of(remaining.next()).toAbsolutePath();
-                    case "--two-nodes" -> twoNodes = true;
-                    case "--redraw" -> redraw = true;
-                    case "--name" -> name = remaining.next();
-                    case "--only" -> only.add(remaining.next());
-                    case "--server" -> servers.add(remaining.next());
-                    case "--output" -> output = Path.of(remaining.next());
-                    default -> throw new IllegalArgumentException("there is no option " + argument);
-                }
-            }
+    private record Options(
+            int rounds,
+            int seconds,
+            boolean peers,
+            boolean redraw,
+            Path output,
+            List<String> only,
+            boolean twoNodes,
+            String baseline,
+            String name,
+            List<String> servers) {
+        static Options parse(BenchmarkArguments arguments) {
+            return new Options(
+                    arguments.number("--rounds", 3, 1),
+                    arguments.number("--seconds", 4, 1),
+                    !arguments.flag("--alone"),
+                    arguments.flag("--redraw"),
+                    arguments.output(),
+                    arguments.texts("--only"),
+                    arguments.flag("--two-nodes"),
+                    arguments.text("--baseline", ""),
+                    arguments.text("--name", "xmpp"),
+                    arguments.texts("--server"));
         }
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the servers' data, and the options. */
     public static void main(String[] arguments) throws IOException {
-        try {
-            List<String> all = List.of(arguments);
-            Options options = new Options(all.subList(2, all.size()));
-            run(Path.of(arguments[0]), Path.of(arguments[1]), options);
-        } catch (IllegalArgumentException | NoSuchElementException invalid) {
-            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
-            System.exit(2);
-        }
-    }
-
-    private static void run(Path distribution, Path scratch, Options options) throws IOException {
+        Options options = BenchmarkArguments.parseOrExit(arguments, USAGE, Options::parse);
         Results results = options.redraw
                 ? BenchmarkRunner.read(options.output, options.name)
-                : measured(distribution, scratch, options);
+                : measured(Path.of(arguments[0]), Path.of(arguments[1]), options);
         write(options.output, options.name, results);
         System.out.println();
         System.out.println(results.table());
@@ -117,34 +97,19 @@ public final class XmppBench {
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("trestle"), 1, true));
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("two"), 2, options.twoNodes));
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("three"), 3, false));
-        if (options.baseline != null) {
-            servers.add(new TrestleXmppServer(BASELINE, options.baseline, scratch.resolve("baseline"), 3, false));
+        if (!options.baseline.isEmpty()) {
+            servers.add(new TrestleXmppServer(
+                    BASELINE, Path.of(options.baseline).toAbsolutePath(), scratch.resolve("baseline"), 3, false));
         }
         if (options.peers) {
             servers.add(new ProsodyServer(scratch.resolve("prosody"), ServerSettings.SINGLE_ADDRESS));
             servers.add(new EjabberdServer(scratch.resolve("ejabberd"), ServerSettings.SINGLE_ADDRESS));
         }
         servers.removeIf(server -> !options.servers.isEmpty() && !options.servers.contains(server.name()));
-        ThroughputWorkload.Seconds first = new ThroughputWorkload.Seconds(20, options.seconds);
-        ThroughputWorkload.Seconds later = new ThroughputWorkload.Seconds(5, options.seconds);
-        List<Workload<XmppBenchmarkServer>> workloads = new ArrayList<>(List.of(
-                new ThroughputWorkload(ThroughputWorkload.Kind.CLIENTS, first),
-                new ThroughputWorkload(ThroughputWorkload.Kind.SECURED_CLIENTS, later),
-                TrafficCostComparisonWorkload.webSockets(later),
-                TrafficCostComparisonWorkload.resumable(first),
-                new ThroughputWorkload(ThroughputWorkload.Kind.COMPONENT_TO_CLIENTS, later),
-                new ThroughputWorkload(ThroughputWorkload.Kind.CLIENTS_TO_COMPONENT, later),
-                new ThroughputWorkload(ThroughputWorkload.Kind.COMPONENTS, later),
-                new FixedRateWorkload(later),
-                new RoomMessageWorkload(new ThroughputWorkload.Seconds(0, options.seconds)),
-                new RoomJoinWorkload(),
-                new LoginWorkload(ClientTransport.PLAIN),
-                new LoginWorkload(ClientTransport.TLS),
-                new LoginStormWorkload(),
-                new IdleMemoryWorkload(ClientTransport.PLAIN, 10_000),
-                new IdleMemoryWorkload(ClientTransport.TLS, 10_000),
-                new IdleMemoryWorkload(ClientTransport.WEB_SOCKET, 10_000),
-                new ResumableMemoryWorkload(10_000)));
+        List<Workload<XmppBenchmarkServer>> workloads = new ArrayList<>(new MessageWorkloads(options.seconds).all());
+        workloads.add(LargeRoomWorkloads.messages(120, true, options.seconds));
+        workloads.add(LargeRoomWorkloads.joins());
+        workloads.addAll(LoginWorkloads.all());
         workloads.removeIf(
                 workload -> !options.only.isEmpty() && options.only.stream().noneMatch(workload.title()::contains));
         Results results = new BenchmarkRunner(System.out).run(servers, workloads, options.rounds);

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
 /** A short form of {@code deploy/bench overload}. It checks safety only, because rates depend on the machine. */
 @Timeout(300)
@@ -30,12 +29,11 @@ final class OverloadIT {
                 new OverloadBench.Options(Duration.ofSeconds(6), Duration.ofSeconds(5), 10));
 
         String report = OverloadBench.report(result);
-        LoginLoadGenerator.Tally overload = result.overload().logins();
-        assertEquals(List.of(), result.fencings(), report);
-        assertEquals(0, result.disconnected(), report);
+        LoginFlood overload = result.overload().logins();
+        assertEquals(List.of(), result.incidents(), report);
         assertFalse(result.overload().roundTripNanos().isEmpty(), "established clients are served\n" + report);
-        assertTrue(overload.count(Outcome.REFUSED) > 0, "the excess is refused\n" + report);
-        assertEquals(0, overload.count(Outcome.FAILED), "every refusal is retryable\n" + report);
+        assertFalse(overload.refusalNanos.isEmpty(), "the excess is refused\n" + report);
+        assertEquals(List.of(), overload.failures, "every refusal is retryable\n" + report);
         assertTrue(overload.completedInTime > 0, "logins complete during the overload\n" + report);
         assertTrue(result.after().logins().completedInTime > 0, "the node recovers\n" + report);
     }
