@@ -21,6 +21,17 @@ public final class ResultUnits {
     public static final String LARGE_ROOM = "CPU µs/delivered message";
     public static final String EDGE = "CPU µs/message in the edge";
     public static final String RELAY = "CPU µs/packet";
+    public static final String SLOW_FLUSHES = "10 ms on all nodes, flush times added to the median";
+    public static final String SLOWER_FLUSHES = "30 ms on all nodes, flush times added to the median";
+    public static final String SLOW_FOLLOWER = "30 ms on one follower, flush times added to the median";
+    public static final String FLUSH_INCIDENTS = "incidents at 300 messages/s";
+    public static final String OVERLOAD_INCIDENTS = "incidents at three times the peak";
+    public static final String QUIET_USER = "a quiet user's message, p99 in ms";
+    public static final String BRIDGE_PROBE = "a bridge's request, p99 in ms";
+    public static final String JOIN_PROBE = "a join, p99 in ms";
+    public static final String THROUGHPUT_LOSS = "throughput in % below the peak";
+    public static final String MISSING_ALARM = "missing alarms";
+    public static final String LOOPS_INCIDENTS = "incidents at 1,500 messages/s after a start";
 
     private ResultUnits() {}
 }

@@ -151,7 +151,7 @@ public final class Results {
     }
 
     /** Returns a server's name, followed by its version unless the name already ends with it. */
-    String heading(String server) {
+    public String heading(String server) {
         String version = servers.getOrDefault(server, "");
         return server.endsWith(" " + version) ? server : (server + " " + version).strip();
     }

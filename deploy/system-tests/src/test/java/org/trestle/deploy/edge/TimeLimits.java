@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Reports the recovery times of the scenarios. A shared test host can pause for seconds, so the limits are enforced, and the default
- * timeouts are used, only with {@code -Dtrestle.timed=true}.
+ * timeouts are used, only in the benchmark {@code deploy/bench recovery}.
  */
 final class TimeLimits {
     static final boolean ENFORCED = Boolean.getBoolean("trestle.timed");

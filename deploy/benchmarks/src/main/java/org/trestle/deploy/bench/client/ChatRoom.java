@@ -63,10 +63,12 @@ public record ChatRoom(String jid, MessageTracker messages, List<ClosedLoopTraff
 
     /** Joins a room. The subject is the last stanza that a new occupant receives. */
     public static CompletableFuture<Void> join(ResumableClient client, String room) {
-        return client.request(
-                "<presence xmlns='jabber:client' to='" + room + "/" + client.resource()
-                        + "'><x xmlns='http://jabber.org/protocol/muc'><history maxstanzas='0'/></x></presence>",
-                "<subject");
+        return client.request(joinPresence(room + "/" + client.resource()), "<subject");
+    }
+
+    public static String joinPresence(String occupant) {
+        return "<presence xmlns='jabber:client' to='" + occupant
+                + "'><x xmlns='http://jabber.org/protocol/muc'><history maxstanzas='0'/></x></presence>";
     }
 
     public static void leave(ResumableClient client, String room) {

@@ -3,16 +3,19 @@ package org.trestle.deploy.bench.client;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
-/** A latency histogram with 16 buckets per power of two. */
+/** A latency histogram with 128 buckets per power of two. */
 public final class DelayHistogram {
-    private final long[] buckets = new long[64 * 16];
+    private static final int PART_BITS = 7;
+    private static final int PARTS = 1 << PART_BITS;
+
+    private final long[] buckets = new long[64 * PARTS];
     private long count;
 
     public void add(long nanos) {
-        long value = Math.max(16, nanos);
+        long value = Math.max(PARTS, nanos);
         int power = 63 - Long.numberOfLeadingZeros(value);
-        int part = (int) (value >> (power - 4)) & 15;
-        buckets[power * 16 + part]++;
+        int part = (int) (value >> (power - PART_BITS)) & (PARTS - 1);
+        buckets[power * PARTS + part]++;
         count++;
     }
 
@@ -28,9 +31,9 @@ public final class DelayHistogram {
         for (int i = 0; i < buckets.length; i++) {
             seen += buckets[i];
             if (seen >= rank && seen > 0) {
-                int power = i / 16;
-                long width = 1L << (power - 4);
-                return ((1L << power) + (i % 16 + 1) * width) / (double) TimeUnit.MILLISECONDS.toNanos(1);
+                int power = i / PARTS;
+                long width = 1L << (power - PART_BITS);
+                return ((1L << power) + (i % PARTS + 1) * width) / (double) TimeUnit.MILLISECONDS.toNanos(1);
             }
         }
         return 0;

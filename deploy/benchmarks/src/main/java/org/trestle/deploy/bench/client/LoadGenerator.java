@@ -316,6 +316,7 @@ public final class LoadGenerator implements AutoCloseable {
 
     @Override
     public void close() {
+        onIncident((kind, description) -> {});
         loop.execute(() -> clients.forEach(ResumableClient::expectDisconnect));
         group.shutdownGracefully(0, 10, TimeUnit.SECONDS).awaitUninterruptibly();
     }

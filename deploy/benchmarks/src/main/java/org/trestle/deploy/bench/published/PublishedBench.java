@@ -16,6 +16,7 @@ import org.trestle.deploy.bench.conference.ConferenceBench;
 import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.stress.StressBench;
 import org.trestle.deploy.bench.turn.TurnBench;
 import org.trestle.deploy.bench.xmpp.EdgeCostWorkload;
 import org.trestle.deploy.bench.xmpp.LargeRoomWorkloads;
@@ -29,7 +30,7 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the table in README.md.
-              --only LIST        workloads, separated by commas: failover, chat, meetings, bridge, office, regressions, relay (default all)
+              --only LIST        workloads, separated by commas: failover, chat, meetings, bridge, office, regressions, stress, relay (default all)
               --baseline DIR     also measure the regressions and the relay on the distribution of an earlier release
               --baseline-name N  the version of that release, for the heading of its column
               --trial DIR        check the setup with tiny sizes, and write the pages to DIR instead of the checkout
@@ -145,6 +146,10 @@ public final class PublishedBench {
             BenchmarkArguments relay = new BenchmarkArguments(options);
             return TurnBench.measureSinglePackets(
                     distribution, releases, scratch, relay.number("--seconds", 1, 1), relay.number("--samples", 1, 1));
+        }
+        if (workload == PublishedWorkload.STRESS) {
+            return StressBench.plan(distribution, scratch, new BenchmarkArguments(options))
+                    .run();
         }
         if (workload == PublishedWorkload.REGRESSIONS) {
             return measureRegressions(releases, new BenchmarkArguments(options));

@@ -56,7 +56,7 @@ final class PublishedPages {
 
                 ## Targets
 
-                Each figure is computed from the medians in one run of the workload below. The single-node peers are Prosody and ejabberd.
+                Each figure is computed from the medians in one run of the workload below, which names its commit. The single-node peers are Prosody and ejabberd.
 
                 | Workload | Target, at most | Measured | Result |
                 |---|---|---|---|
@@ -86,6 +86,7 @@ final class PublishedPages {
     private String summary() {
         StringBuilder table = new StringBuilder("| Measurement | Trestle | Others in the same run |\n|---|---|---|\n");
         Set<String> origins = new LinkedHashSet<>();
+        Set<String> versions = new LinkedHashSet<>();
         all.forEach((workload, results) -> {
             for (PublishedWorkload.Headline headline : workload.headlines) {
                 results.rows().stream()
@@ -94,10 +95,20 @@ final class PublishedPages {
                         .ifPresent(row -> {
                             table.append(line(headline, row, results));
                             origins.add(buildAndHost(results));
+                            versions.addAll(versions(results));
                         });
             }
         });
-        return table + "\n" + String.join(" ", origins) + "\n";
+        return table + "\n" + String.join(", ", versions) + ". " + String.join(" ", origins) + "\n";
+    }
+
+    /** Returns the compared programs with their upstream versions, such as "ejabberd 23.01". */
+    private static List<String> versions(Results results) {
+        return results.servers().stream()
+                .filter(server -> !server.equals(results.fact(PublishedBench.BASELINE)))
+                .map(server ->
+                        results.heading(server).replace(", three nodes", "").replaceAll("(-| \\().*", ""))
+                .toList();
     }
 
     private static String line(PublishedWorkload.Headline headline, Results.Row row, Results results) {

@@ -7,9 +7,11 @@ import static org.trestle.deploy.bench.published.PublishedWorkload.MEETINGS;
 import static org.trestle.deploy.bench.published.PublishedWorkload.OFFICE;
 import static org.trestle.deploy.bench.published.PublishedWorkload.REGRESSIONS;
 import static org.trestle.deploy.bench.published.PublishedWorkload.RELAY;
+import static org.trestle.deploy.bench.published.PublishedWorkload.STRESS;
 
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.OptionalDouble;
 import org.trestle.deploy.bench.ResultUnits;
@@ -95,7 +97,43 @@ enum PublishedTarget {
             "the-previous-release"),
     TURN("TURN, CPU per packet", RELAY, ResultUnits.RELAY, 1, Reference.BASELINE, "the-previous-release"),
     EDGE("Edge, CPU per message", REGRESSIONS, ResultUnits.EDGE, 1, Reference.BASELINE, "the-previous-release"),
-    FAILOVER_TIME("Failover time", REGRESSIONS, ResultUnits.STORM, 1, Reference.BASELINE, "the-previous-release");
+    FAILOVER_TIME("Failover time", REGRESSIONS, ResultUnits.STORM, 1, Reference.BASELINE, "the-previous-release"),
+    SLOW_FLUSHES(
+            "Flushes of 10 ms, added to the median delay",
+            STRESS,
+            ResultUnits.SLOW_FLUSHES,
+            2.5,
+            Reference.FLUSH,
+            "slow-disks"),
+    SLOWER_FLUSHES(
+            "Flushes of 30 ms, added to the median delay",
+            STRESS,
+            ResultUnits.SLOWER_FLUSHES,
+            2.5,
+            Reference.FLUSH,
+            "slow-disks"),
+    SLOW_FOLLOWER(
+            "One slow follower, added to the median delay",
+            STRESS,
+            ResultUnits.SLOW_FOLLOWER,
+            0.1,
+            Reference.FLUSH,
+            "slow-disks"),
+    FLUSH_INCIDENTS("Slow flushes", STRESS, ResultUnits.FLUSH_INCIDENTS, 0, Reference.INCIDENTS, "slow-disks"),
+    OVERLOAD_INCIDENTS("Overload", STRESS, ResultUnits.OVERLOAD_INCIDENTS, 0, Reference.INCIDENTS, "overload"),
+    QUIET_USER("Overload, p99 of a quiet user", STRESS, ResultUnits.QUIET_USER, 1000, Reference.MILLIS, "overload"),
+    BRIDGE_PROBE(
+            "Overload, p99 of a bridge's request",
+            STRESS,
+            ResultUnits.BRIDGE_PROBE,
+            1000,
+            Reference.MILLIS,
+            "overload"),
+    JOIN_PROBE("Overload, p99 of a join", STRESS, ResultUnits.JOIN_PROBE, 1000, Reference.MILLIS, "overload"),
+    THROUGHPUT_LOSS("Overload, throughput", STRESS, ResultUnits.THROUGHPUT_LOSS, 20, Reference.BELOW_PEAK, "overload"),
+    MISSING_ALARM("Overload, the alarm", STRESS, ResultUnits.MISSING_ALARM, 0, Reference.MISSING, "overload"),
+    LOOPS_INCIDENTS(
+            "16 event loops after a start", STRESS, ResultUnits.LOOPS_INCIDENTS, 0, Reference.INCIDENTS, "warm-up");
 
     /** What a limit refers to. Trestle's result is divided by the best result of the servers that a reference names. */
     private enum Reference {
@@ -106,6 +144,11 @@ enum PublishedTarget {
         JOIN(" × a join"),
         REFUSALS(" refused stanzas"),
         WAKE_UPS(" wake-ups"),
+        FLUSH(" × the flush time"),
+        INCIDENTS(" incidents"),
+        MILLIS(" ms"),
+        BELOW_PEAK(" % below the peak"),
+        MISSING(" missing"),
         BYTES(" bytes");
 
         private final String suffix;
@@ -119,7 +162,7 @@ enum PublishedTarget {
                 case BEST_PEER -> List.of("Prosody", "ejabberd");
                 case PEER_CLUSTER -> List.of(EjabberdCluster.NAME);
                 case BASELINE -> List.of(results.fact(PublishedBench.BASELINE));
-                case STEADY_COST, JOIN, REFUSALS, WAKE_UPS, BYTES -> List.of();
+                default -> List.of();
             };
         }
     }
@@ -154,7 +197,9 @@ enum PublishedTarget {
         }
         double value = measured.getAsDouble();
         return start
-                + (reference.suffix.contains("×") ? Results.number(value) + " ×" : Long.toString(Math.round(value)))
+                + (reference.suffix.contains("×")
+                        ? Results.number(value) + " ×"
+                        : String.format(Locale.ROOT, "%.0f", value))
                 + " | " + (value <= limit ? "met" : "**missed**: [what limits it](profile.md#" + section + ")")
                 + " |\n";
     }

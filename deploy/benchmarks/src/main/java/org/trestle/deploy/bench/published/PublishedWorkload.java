@@ -3,6 +3,7 @@ package org.trestle.deploy.bench.published;
 import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.ResultUnits;
+import org.trestle.deploy.bench.stress.StressBench;
 
 /** The workloads whose results are published, in the order in which they run. */
 enum PublishedWorkload {
@@ -19,7 +20,6 @@ enum PublishedWorkload {
             "{chat-clients} clients use TLS and resumption, and archives are {archives}. Each figure covers {seconds} s,"
                     + " after Trestle has warmed up for {warm-up} s.",
             new Headline(ResultUnits.SATURATED, "Chat at saturation: CPU per message", "µs"),
-            new Headline(ResultUnits.LIGHT_DELAY, "Chat at 300 messages/s: delay, 99th percentile", "ms"),
             new Headline(ResultUnits.MEMORY, "Chat: memory under load", "MiB")),
     MEETINGS(
             "Meetings",
@@ -27,25 +27,28 @@ enum PublishedWorkload {
             "{meetings} rooms of five use WebSocket, TLS and resumption, and archives are {archives}. Each figure covers"
                     + " {seconds} s, after Trestle has warmed up for {warm-up} s.",
             new Headline(ResultUnits.SATURATED, "Meetings at saturation: CPU per stanza", "µs"),
+            new Headline(ResultUnits.LIGHT_CPU, "Meetings at 300 stanzas/s: CPU per stanza", "µs"),
             new Headline(ResultUnits.LIGHT_DELAY, "Meetings at 300 stanzas/s: delay, 99th percentile", "ms")),
     BRIDGE(
             "Call bridge",
             "--only bridge --no-archives --bridge-clients 500 --accounts 500 --warm-up 40 --seconds 3 --samples 5",
             "A component on the first node exchanges stanzas with {bridge-clients} clients on the other nodes, which use TLS and"
                     + " resumption. Each figure covers {seconds} s, after Trestle has warmed up for {warm-up} s.",
-            new Headline(ResultUnits.BRIDGE_MESSAGE, "Call bridge: CPU per message to a client", "µs"),
             new Headline(ResultUnits.BRIDGE_REQUEST, "Call bridge: CPU per IQ round trip", "µs")),
     OFFICE(
             "Office",
             "--only office --accounts 250 --department 250 --warm-up 30 --samples 5",
             "{accounts} users log in, fetch their rosters and become available, in departments of {department} who are each"
-                    + " other's contacts.",
-            new Headline(ResultUnits.ARRIVAL, "An office arrives: CPU per user", "ms")),
+                    + " other's contacts."),
     REGRESSIONS(
             "Large rooms, the edge and failover time",
             "--warm-up 15 --seconds 6 --samples 3",
             "The workloads run one after another on the same three nodes, with archives. The first two cover {seconds} s, after a"
                     + " warm-up of {warm-up} s."),
+    STRESS(
+            "Slow disks, overload and many event loops",
+            "--meetings 100 --warm-up 40 --seconds 60 --samples 3",
+            StressBench.CONDITIONS),
     /** This workload is the last one, because it pins the load generator to some of the cores. */
     RELAY(
             "Relay",

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
@@ -53,6 +54,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private final List<ServerProcess> nodes;
     private final boolean allTraffic;
     private @Nullable IntFunction<String> trainingOptions;
+    private IntFunction<Map<String, String>> environment = node -> Map.of();
     private String certificateOptions = "";
     private boolean rostersCreated;
 
@@ -221,10 +223,16 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                         certificateOptions));
         ProcessBuilder program = new ProcessBuilder(
                 distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString());
+        environment.apply(node).forEach((key, value) -> program.environment().merge(key, value, "%s %s"::formatted));
         if (trainingOptions != null) {
             program.environment().put("TRESTLE_JAVA_OPTS", trainingOptions.apply(node));
         }
         nodes.get(node).start(program, directory.resolve("log" + node));
+    }
+
+    /** Sets variables for each node. A value is appended to one that this process has. */
+    public void addEnvironment(IntFunction<Map<String, String>> variables) {
+        environment = variables;
     }
 
     /** Sets the JVM options of each node for a training run. The nodes then start their relays too, as real nodes do. */

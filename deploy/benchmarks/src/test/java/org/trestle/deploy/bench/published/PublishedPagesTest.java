@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.deploy.bench.BenchmarkRunner;
@@ -25,6 +26,14 @@ final class PublishedPagesTest {
         assertEquals(pages.readme(), Files.readString(CHECKOUT.resolve(PublishedPages.README)), "the README" + STALE);
         assertEquals(
                 pages.page(), Files.readString(CHECKOUT.resolve(PublishedPages.PAGE)), PublishedPages.PAGE + STALE);
+    }
+
+    @Test
+    void theReadmeHasAtMostEightFigures() {
+        assertTrue(Stream.of(PublishedWorkload.values())
+                        .mapToInt(workload -> workload.headlines.size())
+                        .sum()
+                <= 8);
     }
 
     @Test
