@@ -140,6 +140,12 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
         }
 
         @Override
+        public List<SecondaryResult> finish() throws IOException {
+            generator.endSessions();
+            return List.of();
+        }
+
+        @Override
         public void close() throws IOException {
             generator.close();
             connector.kill();
