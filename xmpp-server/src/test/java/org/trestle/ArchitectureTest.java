@@ -4,6 +4,9 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.common.graph.GraphBuilder;
+import com.google.common.graph.Graphs;
+import com.google.common.graph.MutableGraph;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import java.io.IOException;
@@ -95,6 +98,27 @@ final class ArchitectureTest {
     @Test
     void packagesHaveNoCycles() {
         rules.hasNoCycles();
+    }
+
+    /** The compiler inlines constants, so the rule for classes misses an import that serves only a constant. */
+    @Test
+    void importsHaveNoCycles() throws IOException {
+        Pattern names = Pattern.compile("(?m)^(?:package|import|import static) (org\\.trestle(?:\\.[a-z]\\w*)+)");
+        MutableGraph<String> imports = GraphBuilder.directed().build();
+        for (Path file : Repository.javaFiles("src/main")) {
+            List<String> packages = names.matcher(Files.readString(file))
+                    .results()
+                    .map(match -> match.group(1))
+                    .distinct()
+                    .toList();
+            packages.stream().skip(1).forEach(imported -> imports.putEdge(packages.get(0), imported));
+        }
+        assertEquals(
+                List.of(),
+                imports.edges().stream()
+                        .filter(edge ->
+                                Graphs.reachableNodes(imports, edge.target()).contains(edge.source()))
+                        .toList());
     }
 
     @Test

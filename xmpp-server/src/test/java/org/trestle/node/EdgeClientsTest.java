@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.edge.TestEdge;
-import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
+import org.trestle.feature.reachability.CallJoinPageHostCheck;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideReport;
 import org.trestle.feature.reachability.ProbeTargetsAndCredentials;

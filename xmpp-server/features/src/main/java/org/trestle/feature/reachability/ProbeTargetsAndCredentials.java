@@ -7,7 +7,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IpNetwork;
-import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.probe.ProbeLogin;
 

@@ -8,7 +8,7 @@ import org.trestle.admin.web.body.JsonRoute;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
-import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
+import org.trestle.feature.reachability.CallJoinPageHostCheck;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;

@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.admin.dns.DnsResolver;
-import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
+import org.trestle.feature.reachability.CallJoinPageHostCheck;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.feature.reachability.ReachabilityReportStore;

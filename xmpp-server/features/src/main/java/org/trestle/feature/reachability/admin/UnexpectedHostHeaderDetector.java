@@ -5,7 +5,7 @@ import java.net.InetAddress;
 import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Set;
-import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
+import org.trestle.feature.reachability.CallJoinPageHostCheck;
 import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.net.http.HttpRequest;

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.SrvTargets;
-import org.trestle.feature.calls.checks.CallJoinPageHostCheck;
+import org.trestle.feature.reachability.CallJoinPageHostCheck;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.feature.reachability.OutsideReport;

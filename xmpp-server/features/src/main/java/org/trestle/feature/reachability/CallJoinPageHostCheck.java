@@ -1,4 +1,4 @@
-package org.trestle.feature.calls.checks;
+package org.trestle.feature.reachability;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -13,10 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
-import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
-import org.trestle.feature.reachability.ProbeTlsConnection;
-import org.trestle.feature.reachability.ServerCertificateTrustCheck;
 
 /**
  * Checks a host name under which guests open the web page for joining calls. The name must lead to this cluster,

@@ -1,4 +1,4 @@
-package org.trestle.feature.calls.checks;
+package org.trestle.feature.reachability;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -14,7 +14,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.calls.quality.MediaTransport;
 import org.trestle.feature.calls.quality.ParticipantQuality;
-import org.trestle.feature.reachability.LatestExternalCheckResults;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
