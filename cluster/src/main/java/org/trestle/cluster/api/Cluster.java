@@ -8,12 +8,6 @@ import java.util.function.Consumer;
 /** The services that a running cluster member offers to the rest of the node. Thread-safe. */
 public interface Cluster {
     /**
-     * The first feature level (cluster protocol version) at which all members report which stanzas they have delivered
-     * to components.
-     */
-    int LEVEL_COMPONENT_RECEIPTS = 3;
-
-    /**
      * The feature level (cluster protocol version) that adds three behaviors to standby nodes, which store replicas of
      * other nodes' sessions. A standby announces that it accepts replicas. It keeps the sessions that await resumption
      * when it starts a new epoch. It also answers repeated requests for the same session.

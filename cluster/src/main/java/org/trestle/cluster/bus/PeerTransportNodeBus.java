@@ -353,12 +353,12 @@ public final class PeerTransportNodeBus implements NodeBus {
 
     private void onFrame(NodeId from, ByteBuf frame) {
         BiConsumer<NodeId, ByteBuf> to = receiver;
-        if (to == null && members.announceStandbys()) {
+        if (to == null) {
             // The XMPP server has not started, and may never do so. Without an acknowledgement, the sender would stop
             // acknowledging its clients' stanzas.
             to = (node, discarded) -> {};
         }
-        if (to == null || frame.readableBytes() < FrameHeader.LENGTH) {
+        if (frame.readableBytes() < FrameHeader.LENGTH) {
             stale.increment();
             return;
         }

@@ -12,14 +12,6 @@ public interface MemberEpochView {
     /** Returns the log index at which the node announced its current epoch, or 0 if it never did. */
     long epoch(NodeId node);
 
-    /**
-     * Returns whether all members wait for a node's announcement before they send replicas to it. Those of early releases
-     * do not.
-     */
-    default boolean announceStandbys() {
-        return true;
-    }
-
     /** Returns whether the member serves no clients, so that nothing needs to wait until it has applied an entry. */
     default boolean isWitness(NodeId node) {
         return false;

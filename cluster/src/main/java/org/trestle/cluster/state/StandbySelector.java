@@ -12,7 +12,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
@@ -25,7 +24,8 @@ import org.trestle.cluster.api.Tables;
  * order that is up and accepts session replicas, in another site if possible. It is kept as long as it qualifies, unless
  * it is in this node's site and one in another site appears. The choice is stored in a replicated table, so all nodes use
  * the same standby when the node's epoch ends. No standby is chosen while any member is below
- * {@link FeatureLevel#STANDBY}.
+ * {@link FeatureLevel#STANDBY}, as after an upgrade from 0.1.0 until the last member has started, because the state
+ * machine would not assign it the sessions.
  */
 public final class StandbySelector implements StandbyAssignment {
     /** The key prefix of standby records. It is part of the released storage format and must not change. */
@@ -164,17 +164,13 @@ public final class StandbySelector implements StandbyAssignment {
         }
     }
 
-    /**
-     * Returns whether the node is up and has announced that it accepts replicas in its current epoch. A member of an
-     * earlier release makes no such announcement and is assumed to accept them.
-     */
+    /** Returns whether the node is up and has announced that it accepts replicas in its current epoch. */
     @Override
     public boolean acceptsReplicas(NodeId node) {
         SortedRows rows = state.tables().table(ReplicatedStateMemoryBudget.TABLE);
         return state.epochs().up(node)
                 && !state.placementOf(node).witness()
-                && (FeatureLevel.of(rows.get(FeatureLevel.key(node))) < Cluster.LEVEL_DURABLE_STANDBY
-                        || current(node).equals(read(rows.get(acceptsReplicasKey(node)))));
+                && current(node).equals(read(rows.get(acceptsReplicasKey(node))));
     }
 
     private Standby current(NodeId node) {

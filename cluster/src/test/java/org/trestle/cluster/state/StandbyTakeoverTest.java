@@ -38,6 +38,12 @@ final class StandbyTakeoverTest {
         put(FeatureLevel.key(node), Integer.toString(level));
     }
 
+    private void acceptReplicas(NodeId node) {
+        put(
+                StandbySelector.acceptsReplicasKey(node),
+                node + " " + machine.state.epochs().epoch(node));
+    }
+
     private void put(String key, String value) {
         machine.apply(new Command.Write(Change.of()
                 .put(ReplicatedStateMemoryBudget.TABLE, key, TestMachine.utf8(value))
@@ -177,11 +183,14 @@ final class StandbyTakeoverTest {
         List<String> chosen = new java.util.ArrayList<>();
         standbys.onStandbyChange(standby ->
                 chosen.add(standby == null ? "nobody" : standby.node().toString()));
-        level(B, FeatureLevel.STANDBY);
+        acceptReplicas(C);
+        acceptReplicas(A);
         lost(C);
         machine.up(C, 3);
+        acceptReplicas(C);
         lost(A);
         machine.up(A, 1);
+        acceptReplicas(A);
         level(A, 1);
         assertEquals(List.of("nobody", C.toString(), A.toString(), C.toString(), "nobody"), chosen);
     }
@@ -207,6 +216,7 @@ final class StandbyTakeoverTest {
                     rows, state.tables().table(ReplicatedStateMemoryBudget.TABLE), node, FeatureLevel.STANDBY);
             tables.commit(rows.build());
             log.submit(CommandCodec.encode(new Command.NodeUp(TestMachine.member(node, ++host))));
+            new StandbySelector(state, tables, () -> node).setAcceptsReplicas(true);
         }
 
         assertEquals(List.of(B + " while the record names null", C + " while the record names " + B), choices);

@@ -30,12 +30,9 @@ final class HandoverStates {
         return cache;
     }
 
-    /**
-     * Returns the encoded state. It may be requested before this node has applied the move. If the ID is not unique, the
-     * state can be fetched only once, because a later move of that session must not get it.
-     */
+    /** Returns the encoded state. It may be requested before this node has applied the move. */
     CompletionStage<byte[]> fetch(String moveId) {
-        return cache.fetch(moveId, SessionMove.isUnique(moveId));
+        return cache.fetch(moveId);
     }
 
     /**

@@ -46,15 +46,10 @@ final class MigratedSessionStateCache {
         }
     }
 
-    /**
-     * Returns the encoded session state for a move to the node that requests it. Unless {@code repeatable} is set, the
-     * state is then removed from the cache.
-     */
-    CompletionStage<byte[]> fetch(String move, boolean repeatable) {
+    /** Returns the encoded session state for a move to the node that requests it. */
+    CompletionStage<byte[]> fetch(String move) {
         return state(move).whenComplete((bytes, failure) -> {
-            if (!repeatable) {
-                remove(move);
-            } else if (bytes != null) {
+            if (bytes != null) {
                 fetched(move, bytes.length);
             }
         });

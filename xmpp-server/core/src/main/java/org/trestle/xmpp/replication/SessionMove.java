@@ -8,8 +8,7 @@ import org.trestle.cluster.api.NodeId;
 /**
  * A log entry that has moved a session, and the nodes that have the session's state at that entry.
  *
- * @param id the ID under which the state is fetched. It consists of the session ID and the log index or, while the
- *     cluster is compatible with an earlier release, of the session ID alone
+ * @param id the ID under which the state is fetched. It consists of the session ID and the log index
  * @param from the previous node, which has hosted the session or has held its replica
  * @param standby the node that has a replica too, or null if there is none
  */
@@ -20,9 +19,6 @@ record SessionMove(
     /** Describes the move of the log entry that is being applied. {@code before} is the previous directory entry. */
     static SessionMove of(Cluster cluster, Binding before) {
         long index = cluster.directory().appliedIndex();
-        if (cluster.level() < Cluster.LEVEL_DURABLE_STANDBY) {
-            return new SessionMove(before.session(), index, before.node(), null);
-        }
         NodeId standby = before.waiting() ? null : cluster.standbys().standbyOf(before.node());
         return new SessionMove(id(before.session(), index), index, before.node(), standby);
     }
@@ -33,10 +29,5 @@ record SessionMove(
 
     static String sessionOf(String id) {
         return id.split(SEPARATOR, -1)[0];
-    }
-
-    /** Returns whether no other move has this ID. */
-    static boolean isUnique(String id) {
-        return id.contains(SEPARATOR);
     }
 }

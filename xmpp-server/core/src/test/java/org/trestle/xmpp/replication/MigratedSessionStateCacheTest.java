@@ -33,8 +33,8 @@ final class MigratedSessionStateCacheTest {
         for (String move : List.of("unfetched", "first", "second")) {
             cache.state(move).complete(new byte[1000]);
         }
-        assertTrue(cache.fetch("first", true).toCompletableFuture().isDone());
-        assertTrue(cache.fetch("second", true).toCompletableFuture().isDone());
+        assertTrue(cache.fetch("first").toCompletableFuture().isDone());
+        assertTrue(cache.fetch("second").toCompletableFuture().isDone());
 
         assertFalse(cache.state("first").isDone());
         assertTrue(cache.state("second").isDone());

@@ -136,7 +136,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
     @Override
     public void attached(ComponentConnectionEntry attachment) {
-        transfers.checkFeatureLevel(); // The connection's node may run a release that sends no receipts.
+        transfers.checkFeatureLevel(); // The connection's node may run an earlier release.
         connections.reconnected(attachment.domain());
         advanceQueues();
     }
@@ -144,9 +144,9 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
     @Override
     public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
         boolean isExpected = cause != ClusterSessionDirectory.Cause.CLOSED || draining.contains(attachment.node());
-        if (!isExpected && transfers.receiptsEnabled()) {
+        if (!isExpected) {
             connections.leaves(attachment);
-        } else if (isExpected && cluster.directory().active(attachment.domain()) == null) {
+        } else if (cluster.directory().active(attachment.domain()) == null) {
             connections.expectReconnect(attachment.domain());
         }
     }
@@ -220,12 +220,10 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
     }
 
     private void broadcast(Supplier<ByteBuf> frame) {
-        if (transfers.receiptsEnabled()) {
-            for (ClusterStatus.Peer peer : cluster.status().servers()) {
-                NodeId node = peer.id();
-                if (peer.up() && !node.equals(cluster.self())) {
-                    link.sendControl(node, frame.get());
-                }
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
+            NodeId node = peer.id();
+            if (peer.up() && !node.equals(cluster.self())) {
+                link.sendControl(node, frame.get());
             }
         }
     }

@@ -77,7 +77,6 @@ final class ComponentTransfers {
     private final AtomicInteger recoveries = new AtomicInteger();
 
     private volatile boolean isFenced;
-    private volatile boolean receiptsEnabled;
     private volatile boolean numbersAllStanzas;
 
     ComponentTransfers(Cluster cluster, RoutingFrameSender link, StanzaDispatcher delivery) {
@@ -88,7 +87,6 @@ final class ComponentTransfers {
     }
 
     void checkFeatureLevel() {
-        receiptsEnabled = cluster.level() >= Cluster.LEVEL_COMPONENT_RECEIPTS;
         numbersAllStanzas = cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS;
     }
 
@@ -100,11 +98,6 @@ final class ComponentTransfers {
         int number = lastStanzaNumber.updateAndGet(last -> last == -1 ? 1 : last + 1);
         return new Envelope(
                 envelope.stanza(), envelope.source(), envelope.hops(), envelope.session() + sequenceSuffix, number);
-    }
-
-    /** Returns whether all nodes send receipts, and understand the frames about connections. */
-    boolean receiptsEnabled() {
-        return receiptsEnabled;
     }
 
     /** @param onReceipt runs on any thread after {@link Transfer#reportNextReceipt} */
@@ -137,11 +130,8 @@ final class ComponentTransfers {
         if (delivery.isLocal(to.node())) {
             Envelope tracked = envelope.withReceipt(() -> transfer.confirm(number));
             isSent = delivery.deliverTo(to.node(), to.connection(), RecipientSelectionMode.ONLY, tracked);
-        } else if (receiptsEnabled) {
-            isSent = link.send(to, envelope, transfer.id, number);
         } else {
-            isSent = delivery.deliverTo(to.node(), to.connection(), RecipientSelectionMode.ADDRESS, envelope);
-            transfer.confirm(isSent ? number : transfer.sent);
+            isSent = link.send(to, envelope, transfer.id, number);
         }
         transfer.sent += isSent ? 1 : 0;
         return isSent;
