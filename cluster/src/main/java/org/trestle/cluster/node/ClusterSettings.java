@@ -53,12 +53,6 @@ public record ClusterSettings(
         tuning = tuning.forLease(lease);
     }
 
-    /** Creates settings with the default tuning and lease. */
-    public static ClusterSettings of(
-            Path data, String name, InetSocketAddress bind, NodeAddress cluster, NodeAddress client) {
-        return new ClusterSettings(data, name, bind, cluster, client, LogTuning.LAN, LEASE);
-    }
-
     /** Creates settings that allow only the tables of {@link TableCatalog#CORE}. */
     public ClusterSettings(
             Path data,

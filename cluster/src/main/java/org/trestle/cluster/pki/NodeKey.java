@@ -35,10 +35,6 @@ public final class NodeKey {
         return new NodeKey(identity.node(), new KeyPair(identity.certificate().getPublicKey(), identity.key()));
     }
 
-    public NodeId node() {
-        return node;
-    }
-
     PrivateKey privateKey() {
         return privateKey;
     }

@@ -41,10 +41,6 @@ final class BatchDeduplicator {
         nodes.remove(node);
     }
 
-    void clear() {
-        nodes.clear();
-    }
-
     void write(DataOutput out) throws IOException {
         out.writeInt(nodes.size());
         for (Map.Entry<Long, Seen> entry : nodes.entrySet()) {

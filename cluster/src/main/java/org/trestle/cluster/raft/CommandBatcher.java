@@ -210,11 +210,6 @@ final class CommandBatcher {
         }
     }
 
-    /** Returns the bytes of pending commands, for the metric. Thread-safe. */
-    long pending() {
-        return pending.get();
-    }
-
     /**
      * Starts sending batches. Called on the Raft thread when this node has opened its first Raft client session.
      * {@code first} is the cluster-wide unique number of that session.

@@ -1,7 +1,6 @@
 package org.trestle.cluster.raft;
 
 import io.atomix.cluster.MemberId;
-import java.util.Locale;
 import org.trestle.cluster.api.NodeId;
 
 /** Converts between the three forms of a node's identity: Trestle's, Atomix's, and the eight bytes in a log entry. */
@@ -18,9 +17,5 @@ final class MemberIds {
 
     static long number(NodeId node) {
         return Long.parseUnsignedLong(node.value(), 16);
-    }
-
-    static NodeId node(long number) {
-        return new NodeId(String.format(Locale.ROOT, "%016x", number));
     }
 }

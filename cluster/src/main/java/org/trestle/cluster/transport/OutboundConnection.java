@@ -293,11 +293,6 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         return lastRead;
     }
 
-    boolean writable() {
-        Channel open = channel;
-        return greeted && !over && open != null && open.isWritable();
-    }
-
     /** Closes the connection and notifies the link. Idempotent. */
     void end(Kind kind, String reason) {
         if (over) {

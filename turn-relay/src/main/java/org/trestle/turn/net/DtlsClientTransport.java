@@ -38,10 +38,6 @@ final class DtlsClientTransport extends TurnClientTransport implements CrossLoop
         return hasAllocation;
     }
 
-    boolean isEstablished() {
-        return engine.isEstablished();
-    }
-
     /** Processes a datagram from the client. */
     void received(ByteBuf view) {
         int from = view.readerIndex();

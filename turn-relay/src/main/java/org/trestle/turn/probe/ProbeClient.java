@@ -288,11 +288,6 @@ final class ProbeClient implements Closeable {
         }
     }
 
-    @Nullable
-    TransportAddress relayed() {
-        return relayed;
-    }
-
     /** Returns this client's server-reflexive address, or null before the relay has reported it. */
     @Nullable
     TransportAddress mapped() {

@@ -74,10 +74,6 @@ final class AllocationTable {
         return mobile.get(id);
     }
 
-    int size() {
-        return all.size();
-    }
-
     void end(Allocation allocation, String reason) {
         if (allocation.index < 0) {
             return;

@@ -37,18 +37,9 @@ public final class PerAddressLimiter {
         counts.computeIfPresent(keyOf(client), (address, count) -> count == 1 ? null : count - 1);
     }
 
-    /** Returns the current count of {@code client}. */
-    public int of(TransportAddress client) {
-        return counts.getOrDefault(keyOf(client), 0);
-    }
-
     /** Returns the number of addresses with a positive count. */
     public int addresses() {
         return counts.size();
-    }
-
-    public int limit() {
-        return limit;
     }
 
     private static TransportAddress keyOf(TransportAddress client) {

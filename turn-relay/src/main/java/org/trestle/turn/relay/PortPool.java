@@ -47,14 +47,6 @@ public final class PortPool implements RelayPortUsage {
         this.random = random;
     }
 
-    public int first() {
-        return first;
-    }
-
-    public int last() {
-        return first + count - 1;
-    }
-
     public boolean contains(int port) {
         return port >= first && port < first + count;
     }

@@ -76,10 +76,6 @@ final class PortReservations {
         return new ClaimedSocket(found.socket(), found.family());
     }
 
-    int size() {
-        return byToken.size();
-    }
-
     void tick(long now) {
         for (Iterator<Reservation> all = byToken.values().iterator(); all.hasNext(); ) {
             Reservation reserved = all.next();

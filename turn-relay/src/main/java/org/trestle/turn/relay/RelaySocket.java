@@ -23,10 +23,6 @@ public abstract class RelaySocket {
         return port;
     }
 
-    public final @Nullable Allocation allocation() {
-        return allocation;
-    }
-
     /**
      * Sends {@code payload} to a peer and releases it, either immediately or at the end of the event loop iteration.
      * The caller passes the same {@code peer} object for all packets of one permission or channel, so implementations

@@ -20,9 +20,5 @@ public abstract class TcpRelayListenSocket {
         return port;
     }
 
-    public final @Nullable Allocation allocation() {
-        return allocation;
-    }
-
     public abstract void close();
 }

@@ -28,10 +28,6 @@ public enum StunMethod {
         this.number = number;
     }
 
-    public int number() {
-        return number;
-    }
-
     /** Whether there are requests of this method; Send, Data and ConnectionAttempt are indications only. */
     public boolean hasRequests() {
         return this != SEND && this != DATA && this != CONNECTION_ATTEMPT;

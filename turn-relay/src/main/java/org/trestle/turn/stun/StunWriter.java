@@ -53,15 +53,6 @@ public final class StunWriter {
         return pad(value.length);
     }
 
-    /**
-     * Writes an attribute whose value is {@code length} bytes of {@code from} at {@code index}. The indices of
-     * {@code from} are unchanged.
-     */
-    public StunWriter value(int type, ByteBuf from, int index, int length) {
-        bytes.writeShort(type).writeShort(length).writeBytes(from, index, length);
-        return pad(length);
-    }
-
     public StunWriter text(int type, String value) {
         return value(type, value.getBytes(StandardCharsets.UTF_8));
     }

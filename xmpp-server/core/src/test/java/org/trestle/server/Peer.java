@@ -457,11 +457,6 @@ public final class Peer extends PeerInbox {
         }
 
         @Override
-        public String id() {
-            return "stream-" + number;
-        }
-
-        @Override
         public ConferenceUrlParameters query() {
             return query;
         }

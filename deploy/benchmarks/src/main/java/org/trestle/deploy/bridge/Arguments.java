@@ -36,10 +36,6 @@ record Arguments(Map<String, String> values) {
         return value;
     }
 
-    long number(String name, long fallback) {
-        return Long.parseLong(values.getOrDefault(name, Long.toString(fallback)));
-    }
-
     /** Returns the addresses of the component ports, such as 127.0.0.1:5223,127.0.0.2:5223. */
     List<InetSocketAddress> nodes() {
         return addresses("nodes");

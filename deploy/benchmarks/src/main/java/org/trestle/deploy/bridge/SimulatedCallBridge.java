@@ -69,13 +69,6 @@ final class SimulatedCallBridge {
         return nodes.size();
     }
 
-    /** Returns the node through which the bridge sends, or null if it is disconnected. */
-    @Nullable
-    InetSocketAddress node() {
-        BridgeConnection line = line();
-        return line == null ? null : line.node();
-    }
-
     /** Returns whether all connections are established. */
     boolean isFullyConnected() {
         return lines.stream().allMatch(line -> line.node() != null);

@@ -141,11 +141,6 @@ public final class KeyedRateLimiter {
         return false;
     }
 
-    /** Takes one unit until the reservation is refunded. Returns null if the limit is reached. */
-    public @Nullable Reservation reserve(Principal principal) {
-        return tryAcquire(principal, 1) ? new Reservation(() -> refund(principal, 1)) : null;
-    }
-
     /** Takes units for work that has been done. The buckets may go into debt; see {@link #delayNanos(Principal)}. */
     public void charge(Principal principal, long amount) {
         List<String> payers = principal.payers();

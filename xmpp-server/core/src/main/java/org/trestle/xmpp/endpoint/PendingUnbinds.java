@@ -60,8 +60,4 @@ public final class PendingUnbinds {
     public CompletionStage<Void> settled() {
         return CompletableFuture.allOf(inFlight.values().toArray(CompletableFuture[]::new));
     }
-
-    public int size() {
-        return toRetry.size();
-    }
 }

@@ -11,14 +11,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
@@ -103,18 +101,6 @@ public final class ConnectorLeases {
     public boolean hasStandby(Jid address, String session) {
         Lease lease = of(address.toString());
         return !lease.standbys().isEmpty() || (lease.holder() != null && !lease.isHeldBy(session));
-    }
-
-    /** Reports each session that a service account binds with its lease, on the thread that applies the log. */
-    public ListenerRegistration onActivated(Consumer<Binding> listener) {
-        return cluster.directory().listen(new ClusterSessionDirectory.Listener() {
-            @Override
-            public void bound(Binding binding) {
-                if (of(addressOf(binding)).isHeldBy(binding.session())) {
-                    listener.accept(binding);
-                }
-            }
-        });
     }
 
     /** Reports the address and the ID of each session that loses its lease, on the thread that applies the log. */

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
@@ -75,10 +74,6 @@ final class BoundedSessionReplicaMap {
 
     boolean containsKey(String session) {
         return entries.containsKey(session);
-    }
-
-    Set<String> keySet() {
-        return entries.keySet();
     }
 
     @Nullable

@@ -15,11 +15,6 @@ public record DisconnectedPlaceholderStream(EventLoop loop) implements XmppStrea
     private static final InetSocketAddress NO_PEER = InetSocketAddress.createUnresolved("away", 0);
 
     @Override
-    public String id() {
-        return "";
-    }
-
-    @Override
     public InetSocketAddress peer() {
         return NO_PEER;
     }

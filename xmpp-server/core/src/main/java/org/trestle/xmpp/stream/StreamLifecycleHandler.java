@@ -304,7 +304,7 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     // The following methods are called by the session or component.
 
-    @Override
+    /** Returns the unpredictable stream ID that the server assigned (RFC 6120 4.7.3). */
     public String id() {
         return id;
     }

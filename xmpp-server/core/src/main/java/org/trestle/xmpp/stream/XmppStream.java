@@ -13,14 +13,11 @@ import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.stanza.Stanza;
 
 /**
- * The stream of a client (RFC 6120) or a component (XEP-0114). All methods except {@link #id}, {@link #loop},
+ * The stream of a client (RFC 6120) or a component (XEP-0114). All methods except {@link #loop},
  * {@link #peer}, {@link #secured} and {@link #endedByPeer} must be called on its event loop. Other threads use
  * {@code loop().execute(…)}.
  */
 public interface XmppStream {
-
-    /** Returns the unpredictable stream ID that the server assigned (RFC 6120 4.7.3). It is suitable for logs. */
-    String id();
 
     EventLoop loop();
 

@@ -8,7 +8,6 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
@@ -64,10 +63,6 @@ final class BlockListCache implements RouteHooks.Filter {
                 return now == null ? null : BlockList.of(now);
             });
         }
-    }
-
-    BlockList of(BareJid account) {
-        return lists.getOrDefault(account.toString(), BlockList.EMPTY);
     }
 
     @Override

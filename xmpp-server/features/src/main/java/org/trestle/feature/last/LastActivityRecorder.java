@@ -200,11 +200,6 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         return seen == null ? stored(account).logout() : seen;
     }
 
-    /** Returns the number of accounts that wait to be committed. */
-    int size() {
-        return waiting.size();
-    }
-
     void close() {
         open = false;
         lostLogoutWriter.close();

@@ -1,7 +1,6 @@
 package org.trestle.feature.muc;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,7 +24,6 @@ import org.trestle.feature.muc.model.OccupantSnapshot;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.model.RoomEvent;
 import org.trestle.feature.muc.model.RoomEvent.GroupMessage;
-import org.trestle.feature.muc.model.RoomEvent.Reconfigured;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.feature.muc.model.RoomListener;
 import org.trestle.feature.muc.model.RoomRules;
@@ -192,14 +190,6 @@ public final class Rooms {
     // Methods that change a room on behalf of the room service. Each returned stage completes when this node has
     // applied the change. Its result is false if the room does not exist.
 
-    /** Broadcasts a groupchat message from the room itself. */
-    public CompletionStage<Boolean> broadcast(BareJid room, Element... content) {
-        byte[] bytes = Payload.of(content).bytes();
-        GroupMessage output =
-                new GroupMessage("", "", "", "", "", bytes, timers.now().toEpochMilli());
-        return change(room, (live, known, change) -> store.publish(change, live, List.of(output)));
-    }
-
     /** Broadcasts a notification in the name of an occupant. */
     public CompletionStage<Boolean> broadcast(BareJid room, Occupant userJid, Element content) {
         return change(
@@ -215,37 +205,6 @@ public final class Rooms {
         return change(room, (live, known, change) -> {
             store.put(change, live, known.with(new Room.Subject("", bytes, now)));
             store.publish(change, live, List.of(new GroupMessage("", "", "", "", "", bytes, now)));
-        });
-    }
-
-    /**
-     * Notifies the occupants of a configuration change, so that they read the room's information again (status code
-     * 104).
-     */
-    public CompletionStage<Boolean> reconfigured(BareJid room) {
-        return change(
-                room, (live, known, change) -> store.publish(change, live, List.of(new Reconfigured(List.of(104)))));
-    }
-
-    /** Changes a user's affiliation, and notifies the occupants if the user is in the room. */
-    public CompletionStage<Boolean> affiliate(BareJid room, Jid user, Affiliation as) {
-        return change(room, (live, known, change) -> {
-            Room now = known.with(user.bare().toString(), as);
-            live.snapshot().requireSameAffected(known, now);
-            store.put(change, live, now);
-            List<RoomEvent> events = new ArrayList<>();
-            for (Occupant each : live.occupants()) {
-                if (each.jid().bare().equals(user.bare())) {
-                    store.put(
-                            change, live, each.with(as.defaultRole(now.config().moderated())), each.version());
-                    if (each.primary()) {
-                        events.add(new RoomEvent.PresenceChanged(each.nick(), List.of(), RoomEvent.Reason.NONE));
-                    }
-                }
-            }
-            if (!events.isEmpty()) {
-                store.publish(change, live, events);
-            }
         });
     }
 

@@ -6,7 +6,6 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
@@ -53,12 +52,6 @@ public final class TurnSubsystem implements Subsystem {
         definitions.addAll(TurnListenerCommands.definitions());
         definitions.addAll(TurnCredentialCommands.definitions());
         return definitions;
-    }
-
-    @Override
-    public List<CheckResult> checks() {
-        TurnAdminOperations.RelayStatus now = turn.status();
-        return turn.enabled() ? List.of(new CheckResult(now.running(), now.message())) : List.of();
     }
 
     @Override

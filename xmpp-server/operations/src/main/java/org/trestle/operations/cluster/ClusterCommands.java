@@ -103,14 +103,6 @@ public final class ClusterCommands implements Subsystem {
         return "cluster";
     }
 
-    @Override
-    public List<CheckResult> checks() {
-        return List.of(
-                cluster.serving()
-                        ? new CheckResult(true, "this node has a quorum")
-                        : new CheckResult(false, "this node has no quorum: \"xmpp cluster status\" shows what to do"));
-    }
-
     /**
      * Reports a cluster of two voters, which is less available than a single node and should only be a step towards
      * three.

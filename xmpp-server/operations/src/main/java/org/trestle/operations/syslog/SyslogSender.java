@@ -60,10 +60,6 @@ final class SyslogSender implements AutoCloseable {
         return failure;
     }
 
-    int queued() {
-        return queued.size();
-    }
-
     long lost() {
         return lost.get();
     }

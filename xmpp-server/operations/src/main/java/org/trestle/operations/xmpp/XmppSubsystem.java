@@ -48,8 +48,7 @@ public final class XmppSubsystem implements Subsystem {
         return List.copyOf(XmppCommands.definitions());
     }
 
-    @Override
-    public List<CheckResult> checks() {
+    private List<CheckResult> checks() {
         return xmpp.enabled() ? commands.checks() : List.of();
     }
 

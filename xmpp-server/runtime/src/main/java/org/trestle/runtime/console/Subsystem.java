@@ -20,14 +20,6 @@ public interface Subsystem extends AutoCloseable {
     }
 
     /**
-     * Checks this subsystem's prerequisites for serving clients, and returns the results. A failed check names the
-     * remedy. The list is empty if the subsystem is disabled.
-     */
-    default List<CheckResult> checks() {
-        return List.of();
-    }
-
-    /**
      * Diagnoses the subsystem and its dependencies on demand, and returns what is verified, what has failed and what
      * could not be verified. Takes a few seconds at most, and stops when its thread is interrupted.
      */

@@ -238,11 +238,6 @@ public final class EmbeddedTurnRelay {
         return quotas;
     }
 
-    /** Returns the relay port range and its usage. */
-    public PortPool ports() {
-        return ports;
-    }
-
     /**
      * Returns the load in percent: the utilization of the allocation quota or of the relay ports, whichever is higher.
      */

@@ -2,7 +2,6 @@ package org.trestle.xmpp.route.delivery;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -101,10 +100,6 @@ public final class StanzaBouncer {
                         error.condition(),
                         text == null ? UNKNOWN_OUTCOME : text + "; " + UNKNOWN_OUTCOME,
                         error.application());
-    }
-
-    public void bounce(Stanza stanza, Condition condition, @Nullable String text) {
-        bounce(stanza, text == null ? StanzaError.of(condition) : StanzaError.of(condition, text));
     }
 
     /**

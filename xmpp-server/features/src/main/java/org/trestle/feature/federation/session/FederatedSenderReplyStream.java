@@ -26,11 +26,6 @@ final class FederatedSenderReplyStream implements XmppStream {
     }
 
     @Override
-    public String id() {
-        return connection.peer().toString();
-    }
-
-    @Override
     public EventLoop loop() {
         return connection.loop();
     }
