@@ -76,8 +76,8 @@ final class NodeLossTest {
         Peer active = cluster.node(0).component("cb1");
         Peer alice = cluster.node(0).client("alice", "a");
         sendPresence(alice, Jid.of("room@cb1.trestle.test/alice"), active);
-        sendPresence(bob, Jid.of("room@cb1.trestle.test/bob"), active);
         cluster.kill(cluster.node(0));
+        sendPresence(bob, Jid.of("room@cb1.trestle.test/bob"), standby);
         for (int i = 0; i < 10; i++) {
             bob.chat(standby.jid, "before " + i);
         }

@@ -136,7 +136,7 @@ final class CutOffTest {
     }
 
     @Test
-    void requestsAndComponentStanzasAreBounced() throws Exception {
+    void requestsToClientsAreBouncedAndComponentStanzasAreResent() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b").available(0);
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(2).component("cb1");
@@ -151,14 +151,10 @@ final class CutOffTest {
                 "to bob",
                 alice.expectError(Condition.RECIPIENT_UNAVAILABLE, bob.jid.toString())
                         .id());
-        assertEquals(
-                "to cb1",
-                alice.expectError(Condition.RECIPIENT_UNAVAILABLE, active.jid.toString())
-                        .id());
-        alice.expectError(Condition.RECIPIENT_UNAVAILABLE, active.jid.toString());
         alice.expectError(Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
         alice.expectNothing();
-        standby.expectNothing(); // The request may already have been executed.
+        standby.expectIq(Iq.Type.GET, "to cb1");
+        standby.expectMessage("to the bridge");
     }
 
     @Test
