@@ -153,10 +153,6 @@ public final class KeyedRateLimiter {
         }
     }
 
-    public void refund(Principal principal, long amount) {
-        charge(principal, -amount);
-    }
-
     /** Returns how long it takes until none of the principal's buckets is in debt, or 0 if none is. */
     public long delayNanos(Principal principal) {
         KeyedRateLimiter totals = totalsOf(principal);
