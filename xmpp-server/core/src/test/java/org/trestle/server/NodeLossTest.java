@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -14,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests routing while nodes fail, lag and recover, and while sessions and components move. */
@@ -77,15 +81,26 @@ final class NodeLossTest {
         Peer alice = cluster.node(0).client("alice", "a");
         sendPresence(alice, Jid.of("room@cb1.trestle.test/alice"), active);
         cluster.kill(cluster.node(0));
-        sendPresence(bob, Jid.of("room@cb1.trestle.test/bob"), standby);
+        bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of("room@cb1.trestle.test/bob")));
         for (int i = 0; i < 10; i++) {
             bob.chat(standby.jid, "before " + i);
         }
-        for (int i = 0; i < 10; i++) {
-            standby.expectMessage("before " + i);
-        }
+        cluster.settle();
         cluster.declareLost(cluster.node(0));
-        standby.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
+        // Only the stanzas of one sender have an order.
+        List<Stanza> received = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            received.add(standby.expect());
+        }
+        assertTrue(received.removeIf(stanza -> stanza instanceof Presence presence
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && alice.jid.equals(stanza.from())));
+        assertEquals(Presence.Type.AVAILABLE, ((Presence) received.remove(0)).type());
+        for (int i = 0; i < 10; i++) {
+            assertEquals(
+                    "before " + i,
+                    received.get(i).child("body", Namespaces.CLIENT).text());
+        }
         bob.chat(standby.jid, "after");
         standby.expectMessage("after");
         bob.expectNothing();
