@@ -42,6 +42,11 @@ final class ArchitecturePageTest {
     }
 
     @Test
+    void everyWorkaroundForAtomixAndItsTestExist() throws IOException {
+        assertEquals(List.of(), unknownNames(Files.readString(PAGE.resolveSibling("atomix.md"))), "update atomix.md");
+    }
+
+    @Test
     void everyPackageInTheIndexExists() throws IOException {
         String index = Files.readString(PAGE).split("\\| Subject \\|", 2)[1].split("\n\n", 2)[0];
         List<Path> files = Repository.javaFiles("src/main");

@@ -8,7 +8,6 @@ import io.atomix.primitive.config.PrimitiveConfig;
 import io.atomix.primitive.service.PrimitiveService;
 import io.atomix.primitive.service.ServiceConfig;
 import io.atomix.utils.serializer.Namespace;
-import io.atomix.utils.serializer.Namespaces;
 import io.atomix.utils.serializer.Serializer;
 import java.util.Collection;
 import java.util.List;
@@ -21,13 +20,7 @@ final class AtomixStateMachineType implements PrimitiveType, PrimitiveTypeRegist
     static final String NAME = "trestle";
     static final String SERVICE = "state";
 
-    // The configuration class must be registered for serialization. Otherwise opening a Raft session fails silently.
-    private static final Namespace NAMESPACE = Namespace.builder()
-            .register(Namespaces.BASIC)
-            .nextId(Namespaces.BEGIN_USER_CUSTOM_ID)
-            .register(ServiceConfig.class)
-            .build();
-    private static final Serializer SERIALIZER = Serializer.using(NAMESPACE);
+    private static final Serializer SERIALIZER = Serializer.using(AtomixSerialization.SERVICE);
 
     private final DeduplicatingStateMachine replica;
 
@@ -50,7 +43,7 @@ final class AtomixStateMachineType implements PrimitiveType, PrimitiveTypeRegist
 
     @Override
     public Namespace namespace() {
-        return NAMESPACE;
+        return AtomixSerialization.SERVICE;
     }
 
     @Override

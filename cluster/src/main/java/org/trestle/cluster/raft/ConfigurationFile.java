@@ -1,6 +1,5 @@
 package org.trestle.cluster.raft;
 
-import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.storage.RaftStorage;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.protocols.raft.storage.system.MetaStore;
@@ -22,7 +21,7 @@ import org.trestle.base.io.DurableFiles;
 final class ConfigurationFile extends MetaStore {
     static final String FILE = LogDirectory.PREFIX + ".conf";
     private static final int HEADER_BYTES = 1 + 4;
-    private static final Serializer FORMAT = Serializer.using(RaftNamespaces.RAFT_STORAGE);
+    private static final Serializer FORMAT = Serializer.using(AtomixSerialization.STORAGE);
 
     private final Path directory;
 

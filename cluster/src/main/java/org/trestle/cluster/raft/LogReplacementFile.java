@@ -1,6 +1,5 @@
 package org.trestle.cluster.raft;
 
-import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.storage.journal.JournalSegmentDescriptor;
 import io.atomix.utils.serializer.Serializer;
@@ -22,7 +21,7 @@ import org.trestle.base.io.DurableFiles;
 final class LogReplacementFile {
     private static final String FILE = LogDirectory.PREFIX + ".next";
     private static final long SEGMENT_ID = 1;
-    private static final Serializer ENTRIES = Serializer.using(RaftNamespaces.RAFT_STORAGE);
+    private static final Serializer ENTRIES = Serializer.using(AtomixSerialization.STORAGE);
 
     private LogReplacementFile() {}
 

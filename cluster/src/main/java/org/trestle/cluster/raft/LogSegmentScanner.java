@@ -1,6 +1,5 @@
 package org.trestle.cluster.raft;
 
-import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.storage.log.entry.ConfigurationEntry;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.protocols.raft.storage.system.Configuration;
@@ -24,7 +23,7 @@ final class LogSegmentScanner {
     private static final int SECTOR_BYTES = 512;
     private static final int CHUNK_BYTES = 64 << 10;
     private static final byte[] ZEROS = new byte[4096];
-    private static final Serializer ENTRIES = Serializer.using(RaftNamespaces.RAFT_STORAGE);
+    private static final Serializer ENTRIES = Serializer.using(AtomixSerialization.STORAGE);
 
     final Path file;
     final long first;

@@ -1,6 +1,5 @@
 package org.trestle.cluster.raft;
 
-import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.utils.serializer.Serializer;
 import java.nio.ByteBuffer;
 
@@ -20,7 +19,7 @@ final class RaftCodec {
     static final long READS_COMPACT = 1;
 
     private static final byte COMPACT_VERSION = 2;
-    private static final Serializer SERIALIZER = Serializer.using(RaftNamespaces.RAFT_PROTOCOL);
+    private static final Serializer SERIALIZER = Serializer.using(AtomixSerialization.PROTOCOL);
     static final int HEADER = 1 + 8 + 8;
 
     /**

@@ -2,7 +2,6 @@ package org.trestle.cluster.raft;
 
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.impl.RaftContext;
-import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.storage.RaftStorage;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
@@ -60,7 +59,7 @@ final class RaftContextFactory {
                     .withPrefix(LogDirectory.PREFIX)
                     .withDirectory(path.toFile())
                     .withStorageLevel(StorageLevel.DISK)
-                    .withNamespace(RaftNamespaces.RAFT_STORAGE)
+                    .withNamespace(AtomixSerialization.STORAGE)
                     .withMaxSegmentSize(options.segmentBytes())
                     .withMaxEntrySize(options.entryBytes())
                     .withDynamicCompaction(false)

@@ -102,6 +102,8 @@ final class ReleaseIT {
         Files.writeString(
                 settings,
                 Files.readString(settings)
+                        // A later Java will deny this access.
+                        .replace("\"PATH=", "\"TRESTLE_JAVA_OPTS=--sun-misc-unsafe-memory-access=deny\", \"PATH=")
                         .replace("\"terminal\": true", "\"terminal\": false")
                         .replaceAll(
                                 "(\"/var/lib/trestle\",\\s*\"type\": \"tmpfs\",\\s*\"source\": \"none\",\\s*\"options\": \\[)",
