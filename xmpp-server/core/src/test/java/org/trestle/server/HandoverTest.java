@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -294,5 +296,27 @@ final class HandoverTest extends HandoverFixture {
         assertTrue(cluster.node(0).keepsSessions);
         shutDown(0);
         assertFalse(cluster.node(0).keepsSessions);
+    }
+
+    @Test
+    void aFailedMoveReleasesTheStanzasThatWereBufferedForIt() throws Exception {
+        String id = enabled(alice);
+        TestCluster.Node sender = cluster.node(1);
+        TestCluster.Node destination = cluster.node(2);
+        cluster.log().stall(destination.id);
+        alice.resuming(destination, new Peer(cluster.loop(), (BareJid) alice.jid.bare()), id, 0);
+        until(() -> cluster.log().held(destination.id) == 1);
+
+        // The message takes a detour, as it does from a node with an outdated directory.
+        CompletableFuture<ByteBuf> message = new CompletableFuture<>();
+        sender.dropsFrames = frame -> frame.toString(StandardCharsets.UTF_8).contains("detour")
+                && message.complete(Unpooled.copiedBuffer(frame));
+        bob.chat(alice.jid, "detour");
+        destination.receiveDelayed(sender.id, TestCluster.await(message));
+        cluster.settle();
+        alice.expectNothing();
+
+        cluster.log().failHeld(destination.id);
+        alice.expectMessage("detour");
     }
 }

@@ -44,6 +44,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         bob.chat(alice.jid, "4");
         bob.expectNothing(); // Bob receives neither unavailable presence nor an error.
         Peer again = resumed(alice, 2, id, 1, 1);
+        assertEquals(1, cluster.node(2).counted("xmpp.resumption", "event", "resumed"));
         again.expectMessage("2");
         again.expectMessage("3");
         again.expectMessage("4");
@@ -380,6 +381,8 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         String id = enabled(alice);
         bob.chat(alice.jid, "1");
         alice.expectMessage("1");
+        cluster.settle();
+        cluster.timers.advance(Duration.ofMinutes(1)); // The cleanup must keep the source of a live replica.
         cluster.settle();
         // The node confirms that it has the session, and fails when it is asked for the state.
         TestCluster.Node previous = cluster.node(0);

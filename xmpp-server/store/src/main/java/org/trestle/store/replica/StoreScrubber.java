@@ -154,7 +154,7 @@ final class StoreScrubber {
     }
 
     /** Sleeps between the steps of a scrub. */
-    private static final class Pacer implements Runnable {
+    static final class Pacer implements Runnable {
         private long stepStarted = System.nanoTime();
 
         @Override

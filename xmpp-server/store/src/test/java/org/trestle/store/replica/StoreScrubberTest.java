@@ -1,0 +1,42 @@
+package org.trestle.store.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.micrometer.core.instrument.Gauge;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.store.StoreException;
+
+final class StoreScrubberTest extends StoreFixture {
+    @BeforeEach
+    void fill() throws Exception {
+        start(2);
+        chat("first");
+        assertEquals(StoreHealth.State.COMPLETE, state(0));
+    }
+
+    @Test
+    void aFailedScrubOfACompleteReplicaRaisesAnAlarmUntilOneSucceeds() throws Exception {
+        Gauge failing = cluster.node(0)
+                .registry
+                .get("task.failing")
+                .tag("task", "store-scrub")
+                .gauge();
+        cluster.node(1).register("store-digest", request -> CompletableFuture.completedFuture(new byte[] {1}));
+        cluster.advanceAndAwait(Duration.ofMinutes(1), () -> failing.value() == 1);
+
+        cluster.node(1).stop();
+        cluster.runUntil(() -> failing.value() == 0);
+    }
+
+    @Test
+    void anInterruptEndsTheScrubAndStaysSet() {
+        Thread.currentThread().interrupt();
+        assertThrows(StoreException.class, new StoreScrubber.Pacer()::run);
+        assertTrue(Thread.interrupted());
+    }
+}
