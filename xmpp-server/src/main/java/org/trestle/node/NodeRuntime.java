@@ -161,10 +161,7 @@ final class NodeRuntime {
                 cluster::diskCondition);
     }
 
-    /**
-     * Creates one event loop per processor, and at least two. More loops would add only overhead: more stanzas would
-     * cross threads, and fewer could be written together.
-     */
+    /** Creates one event loop per processor, and at least two. Connections use only as many of them as the load needs. */
     private static EventLoopGroup loops() {
         return NettyTransportSelector.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");
     }

@@ -103,6 +103,17 @@ public interface NodeBus {
     void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task);
 
     /**
+     * Queues a barrier's task on an event loop, where that task will call {@link #onReplicated}. An idle loop is not woken:
+     * it either runs the task when the next acknowledgement arrives, or has nothing to wait for. Thread-safe.
+     *
+     * @return false if the task was not queued, because it would have completed at once
+     */
+    default boolean visitUnlessSettled(EventExecutor loop, Predicate<NodeId> mayFailTogether, Runnable visit) {
+        loop.execute(visit);
+        return true;
+    }
+
+    /**
      * Makes other nodes keep the frames that this node receives until {@code processable} completes, because their
      * effects cannot be replicated before that. The senders get these frames back if this node is lost. Thread-safe.
      */

@@ -12,13 +12,14 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.loop.MonitoredLoop;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
 
 /**
  * Sends the frames of one event loop to other nodes, and hands undeliverable frames back to the application. Used only
- * on that event loop.
+ * on that event loop, unless a method says otherwise.
  */
 final class EventLoopFrameSender {
     private static final Duration CHECK_INTERVAL = IncomingFrames.ACK_INTERVAL;
@@ -49,6 +50,12 @@ final class EventLoopFrameSender {
     private boolean checkScheduled;
     private int checksWhileAwaiting;
     private final List<Awaited> awaited = new ArrayList<>();
+
+    /**
+     * The nodes whose second acknowledgement is missing, or null while a frame may lack its first one or wait for its
+     * return. Other threads read this. A check is scheduled unless the list is empty.
+     */
+    private volatile @Nullable List<NodeId> retainedFor = List.of();
 
     /**
      * A task that runs once other nodes have acknowledged the frames sent so far.
@@ -96,7 +103,7 @@ final class EventLoopFrameSender {
         if (onAck != null) {
             link.onLastAcknowledged(onAck);
         }
-        scheduleCheck();
+        markUnacknowledged();
         // Report congestion only for a connected link. Congestion makes the caller stop reading, which delays unrelated
         // stanzas. A disconnected link needs no such backpressure: its queue is bounded, and its frames are soon handed
         // back as undeliverable.
@@ -187,7 +194,7 @@ final class EventLoopFrameSender {
         bus.budget().acquire(sent.frame());
         toReturnBytes += sent.frame().readableBytes();
         toReturn.add(sent);
-        scheduleCheck();
+        markUnacknowledged();
         return SendResult.SENT;
     }
 
@@ -196,7 +203,68 @@ final class EventLoopFrameSender {
             toReturnBytes += sent.frame().readableBytes();
             toReturn.add(sent);
         }
+        markUnacknowledged();
+    }
+
+    private void markUnacknowledged() {
+        retainedFor = null;
         scheduleCheck();
+    }
+
+    private void publishIfAcknowledged() {
+        List<NodeId> nodes = new ArrayList<>();
+        for (OutgoingFrames link : links.values()) {
+            if (!link.isEmpty()) {
+                return;
+            }
+            if (!link.retainsNothing()) {
+                nodes.add(link.node());
+            }
+        }
+        if (toReturn.isEmpty()) {
+            retainedFor = nodes;
+        }
+    }
+
+    private boolean awaitsAcknowledgement(Predicate<NodeId> mustPass) {
+        List<NodeId> nodes = retainedFor;
+        return nodes == null || nodes.stream().anyMatch(mustPass);
+    }
+
+    /** See {@link PeerTransportNodeBus#visitUnlessSettled}. Thread-safe. */
+    boolean visitUnlessSettled(Predicate<NodeId> mustPass, Runnable visit) {
+        if (!(loop instanceof MonitoredLoop monitored && monitored.isIdle())) {
+            loop.execute(visit);
+            return true;
+        }
+        if (!awaitsAcknowledgement(mustPass)) {
+            return false;
+        }
+        monitored.lazyExecute(visit);
+        if (!awaitsAcknowledgement(mustPass)) {
+            // The last acknowledgement has just arrived, so nothing else may wake the loop.
+            loop.execute(() -> {});
+        }
+        return true;
+    }
+
+    /** Runs {@code task}, on any thread, when the loop has run the tasks that it has now. Thread-safe. */
+    void afterQueuedTasks(Runnable task) {
+        if (loop instanceof MonitoredLoop monitored && monitored.isIdle()) {
+            task.run();
+        } else {
+            loop.execute(task);
+        }
+    }
+
+    /**
+     * Runs {@code task}, on any thread, when the loop's frames are acknowledged. That includes those which it sends at the end
+     * of its current iteration. Thread-safe.
+     */
+    void afterResultingFrames(Runnable task) {
+        if (!visitUnlessSettled(node -> false, () -> loop.execute(() -> onAcknowledged(node -> false, task)))) {
+            task.run();
+        }
     }
 
     /** Handles an acknowledgement from the node. */
@@ -210,6 +278,7 @@ final class EventLoopFrameSender {
         } else {
             link.acknowledge(ack.number(), ack.urgent());
         }
+        publishIfAcknowledged();
         checkAwaited();
     }
 
@@ -299,6 +368,7 @@ final class EventLoopFrameSender {
             waits |= !link.retainsNothing();
         }
         returnFrames();
+        publishIfAcknowledged();
         checkAwaited();
         if (!awaited.isEmpty() && ++checksWhileAwaiting % CHECKS_PER_REQUEST == 0) {
             requestOverdueAcknowledgements();
@@ -370,6 +440,7 @@ final class EventLoopFrameSender {
         kept = 0;
         toReturn = new ArrayList<>();
         checkScheduled = true;
+        publishIfAcknowledged();
         return all;
     }
 }

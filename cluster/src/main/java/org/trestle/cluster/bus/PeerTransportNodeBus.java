@@ -204,6 +204,14 @@ public final class PeerTransportNodeBus implements NodeBus {
     }
 
     @Override
+    public boolean visitUnlessSettled(EventExecutor loop, Predicate<NodeId> mayFailTogether, Runnable visit) {
+        EventLoopFrameSender sender = senders.get(loop);
+        return sender == null
+                ? NodeBus.super.visitUnlessSettled(loop, mayFailTogether, visit)
+                : sender.visitUnlessSettled(mayFailTogether, visit);
+    }
+
+    @Override
     public void requestAcknowledgements() {
         EventLoopFrameSender sender = sender();
         if (sender.loop().inEventLoop()) {
@@ -218,15 +226,11 @@ public final class PeerTransportNodeBus implements NodeBus {
      * {@link #onAcknowledged} covers only one loop. The wait includes frames that are sent in reaction to the frames
      * received so far.
      *
-     * <p>The loops are visited twice. The first visit lets each received frame reach its recipient's loop. The second
-     * waits for the resulting frames, which a loop sends only at the end of its iteration.
+     * <p>There are two passes over the loops. The first lets each received frame reach its recipient's loop. The second
+     * waits for the resulting frames. Neither wakes an idle loop.
      */
     private void onAllAcknowledged(Runnable task) {
-        onAll(
-                (sender, done) -> done.run(),
-                () -> onAll(
-                        (sender, done) -> sender.loop().execute(() -> sender.onAcknowledged(node -> false, done)),
-                        task));
+        onAll(EventLoopFrameSender::afterQueuedTasks, () -> onAll(EventLoopFrameSender::afterResultingFrames, task));
     }
 
     @Override
@@ -250,7 +254,7 @@ public final class PeerTransportNodeBus implements NodeBus {
                 task.run();
             }
         };
-        all.forEach(sender -> sender.loop().execute(() -> work.accept(sender, onAck)));
+        all.forEach(sender -> work.accept(sender, onAck));
         onAck.run();
     }
 

@@ -105,6 +105,14 @@ final class DelegatingBus implements NodeBus {
     }
 
     @Override
+    public boolean visitUnlessSettled(EventExecutor loop, Predicate<NodeId> mayFailTogether, Runnable visit) {
+        NodeBus bus = current;
+        return bus == null
+                ? NodeBus.super.visitUnlessSettled(loop, mayFailTogether, visit)
+                : bus.visitUnlessSettled(loop, mayFailTogether, visit);
+    }
+
+    @Override
     public void requestAcknowledgements() {
         NodeBus bus = current;
         if (bus != null) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.DefaultEventLoop;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.loop.MonitoredLoop;
 import org.trestle.base.time.SimTimers;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeBus.SendResult;
@@ -141,6 +144,60 @@ final class PeerTransportNodeBusTest {
             each.bus.close(new UnacknowledgedFrameStore(directory), task -> {});
         }
         pass(100);
+    }
+
+    /** Records how it gets its tasks, and runs none. */
+    private static final class RecordingLoop extends DefaultEventLoop implements MonitoredLoop {
+        String treatment = "";
+        boolean isIdle = true;
+        Runnable onLazyTask = () -> {};
+
+        @Override
+        public void execute(Runnable task) {
+            treatment = "woken";
+        }
+
+        @Override
+        public void lazyExecute(Runnable task) {
+            treatment = "queued";
+            onLazyTask.run();
+        }
+
+        @Override
+        public boolean isIdle() {
+            return isIdle;
+        }
+
+        @Override
+        public long cpuNanos() {
+            return 0;
+        }
+    }
+
+    @Test
+    void aBarrierSkipsOnlyAnIdleLoopThatAwaitsNoAcknowledgement() {
+        RecordingLoop loop = new RecordingLoop();
+        EventLoopFrameSender sender = new EventLoopFrameSender(a.bus, loop, timers, 1);
+        Function<NodeId, String> visit =
+                neighbor -> sender.visitUnlessSettled(neighbor::equals, () -> {}) ? loop.treatment : "skipped";
+        assertEquals("skipped", visit.apply(B));
+        loop.isIdle = false;
+        assertEquals("woken", visit.apply(B));
+        loop.isIdle = true;
+
+        sender.send(B, number(1), true, null);
+        assertEquals("queued", visit.apply(C));
+        loop.onLazyTask = () -> sender.acknowledged(B, new FrameHeader(a.epoch, b.epoch, 1, 1, false));
+        assertEquals("woken", visit.apply(C), "the acknowledgement has overtaken the task");
+        assertEquals("skipped", visit.apply(C));
+        assertEquals("queued", visit.apply(B), "a node of the same site must also replicate the frame");
+        sender.acknowledged(B, new FrameHeader(a.epoch, b.epoch, 1 | FrameHeader.PASSED, 1, false));
+        assertEquals("skipped", visit.apply(B));
+
+        sender.keep(B, number(2), 0, 7);
+        assertEquals("queued", visit.apply(C), "the frame has not been returned yet");
+        sender.check();
+        assertEquals("skipped", visit.apply(C));
     }
 
     @Test

@@ -2,7 +2,6 @@ package org.trestle.net;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -14,7 +13,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 
 /** Selects the netty transport: epoll if it is available, and NIO otherwise. */
 public final class NettyTransportSelector {
@@ -22,10 +20,8 @@ public final class NettyTransportSelector {
 
     /** Creates the event loops for a node's streams, with this thread name prefix. */
     public static EventLoopGroup group(int threads, String name) {
-        return new MultiThreadIoEventLoopGroup(
-                threads,
-                new DefaultThreadFactory(name),
-                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        return new PlacingLoopGroup(
+                threads, name, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
     /** Returns the socket channel class, epoll or NIO, that works with the event loops that {@link #group} creates. */

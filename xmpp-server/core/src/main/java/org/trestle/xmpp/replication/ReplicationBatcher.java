@@ -134,10 +134,18 @@ final class ReplicationBatcher {
         bus.onAcknowledged(task);
     }
 
-    /** Like {@link #whenAllPeersAcknowledge}; see {@link NodeBus#onReplicated}. */
+    /**
+     * Like {@link #whenAllPeersAcknowledge}, behind the loop's queued tasks; see {@link NodeBus#onReplicated}. An idle loop has
+     * no unsent records, because their flush would be queued. Thread-safe; the task runs on any thread.
+     */
     void whenPeersHaveReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
-        flush();
-        bus.onReplicated(mayFailTogether, task);
+        Runnable visit = () -> {
+            flush();
+            bus.onReplicated(mayFailTogether, task);
+        };
+        if (!bus.visitUnlessSettled(loop, mayFailTogether, visit)) {
+            task.run();
+        }
     }
 
     /**

@@ -198,8 +198,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         if (!cluster.serving()) {
             return;
         }
-        onAllLoops(
-                (batcher, done) -> {
+        forAllLoops(
+                (batcher, done) -> batcher.loop().execute(() -> {
                     batcher.reset();
                     Deque<ClientSession> sessions = new ArrayDeque<>();
                     endpoints.on(batcher.loop(), endpoint -> {
@@ -208,7 +208,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                         }
                     });
                     replicate(to, batcher, sessions, done);
-                },
+                }),
                 () -> confirmStandby(to));
     }
 
@@ -275,7 +275,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         String site = sites.siteOf(cluster.self());
         Predicate<NodeId> mayFailTogether =
                 hasStandbyInOtherSite(site) ? node -> site.equals(sites.siteOf(node)) : node -> false;
-        onAllLoops((batcher, done) -> batcher.whenPeersHaveReplicated(mayFailTogether, done), onComplete);
+        forAllLoops((batcher, done) -> batcher.whenPeersHaveReplicated(mayFailTogether, done), onComplete);
     }
 
     private boolean hasStandbyInOtherSite(String site) {
@@ -285,8 +285,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 && !site.equals(cluster.sites().siteOf(current.node()));
     }
 
-    /** Runs {@code work} on every event loop, and then {@code onComplete} once each has called its completion callback. */
-    private void onAllLoops(BiConsumer<ReplicationBatcher, Runnable> work, Runnable onComplete) {
+    /** Starts {@code work} for every event loop, and runs {@code onComplete} once each has called its completion callback. */
+    private void forAllLoops(BiConsumer<ReplicationBatcher, Runnable> work, Runnable onComplete) {
         Collection<EventLoop> loops = endpoints.loops();
         AtomicInteger left = new AtomicInteger(loops.size() + 1);
         Runnable done = () -> {
@@ -295,7 +295,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
             }
         };
         for (EventLoop loop : loops) {
-            loop.execute(() -> work.accept(batcher(loop), done));
+            work.accept(batcher(loop), done);
         }
         done.run();
     }

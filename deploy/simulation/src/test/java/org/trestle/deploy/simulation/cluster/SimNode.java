@@ -180,7 +180,7 @@ public final class SimNode {
         } else {
             own(socket.peer());
             SimChannel channel = new SimChannel(socket.peer());
-            host.nextLoop().register(channel).addListener(registered -> port.accept(listening, channel));
+            host.register(channel).addListener(registered -> port.accept(listening, channel));
         }
         return socket;
     }

@@ -1,20 +1,24 @@
 package org.trestle.deploy.simulation.runtime;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.base.loop.ConnectionPlacement;
 
 /** One process with its threads and its clock. A restarted node is a new instance. */
 public final class SimHost {
-    private static final int EVENT_LOOPS = 2;
+
     static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
 
     private final World world;
     private final String name;
     private final List<SimLoop> loops = new ArrayList<>();
+    private final ConnectionPlacement placement;
     private final SimLoop control;
     private final SimLoop worker;
     private final SimLoop group;
@@ -31,9 +35,10 @@ public final class SimHost {
         this.name = name;
         this.clockRate = clockRate;
         this.originNanos = world.random().nextLong(1L << 40, 1L << 50);
-        for (int i = 0; i < EVENT_LOOPS; i++) {
+        for (int i = 0; i < world.loopsPerHost(); i++) {
             loops.add(new SimLoop(world, this, "loop" + i));
         }
+        placement = new ConnectionPlacement(loops, this::nanos);
         control = new SimLoop(world, this, "control");
         worker = new SimLoop(world, this, "worker");
         group = new SimLoop(world, this, "group") {
@@ -54,7 +59,18 @@ public final class SimHost {
     }
 
     public SimLoop nextLoop() {
-        return loops.get(nextLoop++ % EVENT_LOOPS);
+        return loops.get(nextLoop++ % loops.size());
+    }
+
+    /** Registers an accepted connection on the event loop that a real node would choose. */
+    public ChannelFuture register(Channel channel) {
+        ConnectionPlacement.Slot slot = placement.place(ConnectionPlacement.CLIENT_WEIGHT);
+        channel.closeFuture().addListener(closed -> slot.release());
+        return slot.loop().register(channel);
+    }
+
+    public ConnectionPlacement placement() {
+        return placement;
     }
 
     public EventLoopGroup group() {

@@ -17,13 +17,14 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
 import java.util.concurrent.TimeUnit;
+import org.trestle.base.loop.MonitoredLoop;
 import org.trestle.base.time.Timers;
 
 /**
  * A simulated thread. Like a netty event loop, it alternates between network input and queued tasks. Each iteration starts
  * after a random delay, which interleaves the threads. A task is never interrupted.
  */
-public class SimLoop extends AbstractEventExecutor implements EventLoop {
+public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
     private static final long IDLE_DELAY_NANOS = 100_000;
     private static final int MAX_TASKS_PER_ITERATION = 256;
 
@@ -37,6 +38,7 @@ public class SimLoop extends AbstractEventExecutor implements EventLoop {
     private final Runnable iteration = this::iterate;
     private long maxDelayNanos = IDLE_DELAY_NANOS;
     private boolean awake;
+    private long handOffs;
 
     SimLoop(World world, SimHost host, String name) {
         this.world = world;
@@ -60,8 +62,32 @@ public class SimLoop extends AbstractEventExecutor implements EventLoop {
 
     @Override
     public void execute(Runnable task) {
-        tasks.add(task);
+        lazyExecute(task);
         wake();
+    }
+
+    @Override
+    public void lazyExecute(Runnable task) {
+        tasks.add(task);
+        if (world.loop() != null && !inEventLoop()) {
+            handOffs++;
+        }
+    }
+
+    /** Returns the number of tasks that other threads have given to this one. */
+    public long handOffs() {
+        return handOffs;
+    }
+
+    @Override
+    public boolean isIdle() {
+        return tasks.isEmpty() && !inEventLoop();
+    }
+
+    /** Simulated work takes no time. */
+    @Override
+    public long cpuNanos() {
+        return 0;
     }
 
     /** Queues the handling of network input. */

@@ -28,15 +28,15 @@ import org.trestle.cluster.transport.PeerTransport;
 
 /** The cluster port of one process, on a {@link SimFabric}. */
 public final class SimTransport implements PeerTransport {
-    /** The lanes below this number belong to the event loops. */
-    private static final int CONTROL_LANE = 2;
+    private static final int CONTROL_LANE = 0;
+    private static final int RAFT_LANE = 1;
 
-    private static final int RAFT_LANE = 3;
-    private static final int LANES = 4;
+    /** The lanes from this number on belong to the event loops. */
+    private static final int FIRST_LOOP_LANE = 2;
 
     /** What this process knows about another node. */
-    private static final class Peer {
-        final SimWire[] wires = new SimWire[LANES];
+    private final class Peer {
+        final SimWire[] wires = new SimWire[lanes()];
         final Set<Runnable> onExit = new LinkedHashSet<>();
         long heardNanos;
         boolean exited;
@@ -49,6 +49,7 @@ public final class SimTransport implements PeerTransport {
         final Map<NodeId, Peer> peers = new LinkedHashMap<>();
         final List<Consumer<NodeId>> refusalListeners = new ArrayList<>();
         long diskDelayNanos;
+        long frames;
         boolean refuses;
     }
 
@@ -98,8 +99,8 @@ public final class SimTransport implements PeerTransport {
     public void exit() {
         port.refuses = true;
         for (SimTransport other : fabric.transports()) {
-            int[] open = {LANES};
-            for (int lane = 0; lane < LANES && !other.self.equals(self); lane++) {
+            int[] open = {lanes()};
+            for (int lane = 0; lane < lanes() && !other.self.equals(self); lane++) {
                 SimLoop loop = other.thread(lane);
                 peer(other.self)
                         .wires[lane]
@@ -128,15 +129,27 @@ public final class SimTransport implements PeerTransport {
         return peer;
     }
 
+    private int lanes() {
+        return FIRST_LOOP_LANE + host.loops().size();
+    }
+
     private int lane() {
-        return fixedLane >= 0 ? fixedLane : Math.max(0, host.loops().indexOf(world.loop()));
+        return fixedLane >= 0
+                ? fixedLane
+                : FIRST_LOOP_LANE + Math.max(0, host.loops().indexOf(world.loop()));
     }
 
     private SimLoop thread(int lane) {
-        return lane >= CONTROL_LANE ? host.control() : host.loops().get(lane);
+        return lane < FIRST_LOOP_LANE ? host.control() : host.loops().get(lane - FIRST_LOOP_LANE);
+    }
+
+    /** Returns the number of frames, acknowledgements, requests and responses that the event loops have sent. */
+    public long frames() {
+        return port.frames;
     }
 
     private void carry(SimTransport to, int lane, Runnable handler) {
+        port.frames += lane >= FIRST_LOOP_LANE ? 1 : 0;
         long delay = lane == RAFT_LANE ? to.port.diskDelayNanos : 0;
         peer(to.self)
                 .wires[lane]

@@ -28,6 +28,7 @@ public final class World {
     private final StanzaCopies copies = new StanzaCopies(this);
     private @Nullable SimLoop loop;
     private int identities;
+    private int loopsPerHost = 2;
 
     private World(long seed, @Nullable Consumer<String> trace, String defect) {
         this.random = new SplittableRandom(seed);
@@ -47,6 +48,15 @@ public final class World {
 
     public String defect() {
         return defect;
+    }
+
+    int loopsPerHost() {
+        return loopsPerHost;
+    }
+
+    /** Sets the number of event loops of every process. Must be called before the first one starts. */
+    public void loopsPerHost(int count) {
+        loopsPerHost = count;
     }
 
     public StanzaCopies copies() {

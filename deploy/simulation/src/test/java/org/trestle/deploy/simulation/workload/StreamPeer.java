@@ -67,10 +67,14 @@ abstract class StreamPeer extends Peer {
     }
 
     private void connect() {
-        if (hasLoggedOut) {
-            return;
+        if (!hasLoggedOut) {
+            connectTo(world.any(cluster.nodes()));
         }
-        node = world.any(cluster.nodes());
+    }
+
+    /** Opens a connection. Only a peer that has been {@linkplain #start started} also checks it periodically. */
+    final void connectTo(SimNode target) {
+        node = target;
         process = node.host();
         SimSocket opened = open(node);
         socket = opened;

@@ -53,7 +53,7 @@ public final class Workload {
     public static final String PRESENCE = HistoryEvent.UNARCHIVED + "presence";
     public static final String PRIVATE = HistoryEvent.UNARCHIVED + "private";
 
-    private static final String NO_STORE = "<no-permanent-store xmlns='urn:xmpp:hints'/>";
+    static final String NO_STORE = "<no-permanent-store xmlns='urn:xmpp:hints'/>";
     private static final int MAX_BURSTS = 16;
 
     private final World world;

@@ -109,6 +109,11 @@ public final class LogDeliveryQueue {
         due.clear();
     }
 
+    /** Returns whether {@link #afterQueued} would wait for a delivery that has not begun. Thread-safe. */
+    public boolean hasQueued(EventLoop loop) {
+        return batcher.hasQueued(loop);
+    }
+
     /** Runs a task on the loop after the deliveries that it has received so far, within {@code millis}. Thread-safe. */
     public void afterQueued(EventLoop loop, int millis, Runnable task) {
         batcher.within(loop, millis, task);

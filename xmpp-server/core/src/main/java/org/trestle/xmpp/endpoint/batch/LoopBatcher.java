@@ -92,6 +92,10 @@ final class LoopBatcher {
         }
     }
 
+    boolean hasQueued(EventLoop loop) {
+        return !queue(loop).waiting.isEmpty();
+    }
+
     private LoopQueue queue(EventLoop loop) {
         return queues.computeIfAbsent(loop, LoopQueue::new);
     }

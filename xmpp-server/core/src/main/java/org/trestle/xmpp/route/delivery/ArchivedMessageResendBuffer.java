@@ -101,8 +101,13 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             CompletableFuture<Void> acknowledged = new CompletableFuture<>();
             loops.add(acknowledged);
             // The inner task runs behind the one that sends the loop's replication records.
-            fromLog.afterQueued(
+            Runnable visit = () -> fromLog.afterQueued(
                     loop, 0, () -> loop.execute(() -> cluster.bus().onAcknowledged(() -> acknowledged.complete(null))));
+            if (fromLog.hasQueued(loop)) {
+                visit.run();
+            } else if (!cluster.bus().visitUnlessSettled(loop, node -> false, visit)) {
+                acknowledged.complete(null);
+            }
         }
         return CompletableFuture.allOf(loops.toArray(CompletableFuture[]::new));
     }

@@ -9,7 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.loop.ConnectionPlacement;
 import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.PlacingLoopGroup;
 import org.trestle.net.admission.LoginHandshakePermit;
 import org.trestle.xmpp.stream.PerPortStreamRegistry;
 import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
@@ -155,7 +157,7 @@ public final class WebSocketBoshAcceptor {
             return null;
         }
         BoshTransport session = new BoshTransport(
-                new BoshTransport.Resources(sid, loops.next(), ticket, () -> sessions.remove(sid)),
+                resources(sid, ticket),
                 client,
                 first,
                 settings.limits(),
@@ -165,6 +167,17 @@ public final class WebSocketBoshAcceptor {
         sessions.put(sid, session);
         session.onLoop(session::begin);
         return session;
+    }
+
+    private BoshTransport.Resources resources(String sid, ListenerConnectionLimiter.Ticket ticket) {
+        if (!(loops instanceof PlacingLoopGroup group)) {
+            return new BoshTransport.Resources(sid, loops.next(), ticket, () -> sessions.remove(sid));
+        }
+        ConnectionPlacement.Slot slot = group.placement().place(ConnectionPlacement.CLIENT_WEIGHT);
+        return new BoshTransport.Resources(sid, slot.loop(), ticket, () -> {
+            sessions.remove(sid);
+            slot.release();
+        });
     }
 
     private void displace(String sid) {

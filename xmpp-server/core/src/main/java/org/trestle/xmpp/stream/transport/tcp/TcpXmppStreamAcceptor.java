@@ -16,9 +16,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.loop.ConnectionPlacement;
 import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.PlacingLoopGroup;
 import org.trestle.net.ReopenableServerSocket;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
@@ -108,6 +110,9 @@ public final class TcpXmppStreamAcceptor {
                     }
                 })
                 .childHandler(initializer);
+        if (connections.gate() == null) {
+            bootstrap.childAttr(PlacingLoopGroup.WEIGHT, ConnectionPlacement.COMPONENT_WEIGHT);
+        }
         ReopenableServerSocket socket = new ReopenableServerSocket(bootstrap, address);
         return socket.listen(true).thenApply(listening -> new TcpXmppStreamAcceptor(socket, initializer));
     }

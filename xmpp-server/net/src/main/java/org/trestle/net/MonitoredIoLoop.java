@@ -1,0 +1,82 @@
+package org.trestle.net;
+
+import io.netty.channel.IoEventLoopGroup;
+import io.netty.channel.IoHandlerContext;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.SingleThreadIoEventLoop;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.Executor;
+import org.trestle.base.loop.MonitoredLoop;
+
+/** An epoll or NIO event loop that publishes when it waits for input. */
+final class MonitoredIoLoop extends SingleThreadIoEventLoop implements MonitoredLoop {
+    private static final long WORKING = Long.MIN_VALUE;
+    private static final long NO_TIMER = -1;
+
+    private final IoHandlerContext context = new WaitObserver();
+
+    /** The deadline of the next timer while the loop waits, and {@link #WORKING} otherwise. */
+    private volatile long idleUntilNanos = WORKING;
+
+    /** Zero until the first task starts the thread. */
+    private volatile long threadId;
+
+    MonitoredIoLoop(IoEventLoopGroup parent, Executor executor, IoHandlerFactory handlers) {
+        super(parent, executor, handlers);
+    }
+
+    @Override
+    protected void run() {
+        threadId = threadProperties().id();
+        super.run();
+    }
+
+    @Override
+    protected int runIo() {
+        try {
+            return ioHandler().run(context);
+        } finally {
+            idleUntilNanos = WORKING;
+        }
+    }
+
+    @Override
+    public boolean isIdle() {
+        // The queue is read first. In the other order, the loop could take a task between the two reads.
+        return pendingTasks() == 0 && ticker().nanoTime() < idleUntilNanos;
+    }
+
+    @Override
+    public long cpuNanos() {
+        return threadId == 0 ? 0 : ManagementFactory.getThreadMXBean().getThreadCpuTime(threadId);
+    }
+
+    private final class WaitObserver implements IoHandlerContext {
+        @Override
+        public boolean canBlock() {
+            if (hasTasks() || hasScheduledTasks()) {
+                return false;
+            }
+            long deadline = nextScheduledTaskDeadlineNanos();
+            idleUntilNanos = deadline == NO_TIMER ? Long.MAX_VALUE : deadline;
+            return true;
+        }
+
+        /** Netty calls this between the wait and the first read, which {@code MonitoredIoLoopTest} verifies. */
+        @Override
+        public boolean shouldReportActiveIoTime() {
+            idleUntilNanos = WORKING;
+            return false;
+        }
+
+        @Override
+        public long delayNanos(long nowNanos) {
+            return MonitoredIoLoop.this.delayNanos(nowNanos);
+        }
+
+        @Override
+        public long deadlineNanos() {
+            return MonitoredIoLoop.this.deadlineNanos();
+        }
+    }
+}
