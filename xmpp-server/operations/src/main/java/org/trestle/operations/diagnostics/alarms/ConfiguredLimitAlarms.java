@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +21,13 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
      * @param refused a noun phrase that completes "has refused ..."
      * @param meters the counters whose {@code tag} has the {@code value} for refusals by this limit
      */
-    private record Limit(String option, String refused, List<String> meters, String tag, String value) {}
+    private record Limit(String option, String refused, List<String> meters, String tag, String value) {
+        long refusals(MeterIndex index) {
+            return meters.stream()
+                    .mapToLong(name -> index.sum(name, tag, value))
+                    .sum();
+        }
+    }
 
     private static final List<Limit> LIMITS = List.of(
             new Limit(
@@ -85,15 +90,16 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         List<Alarm> alarms = new ArrayList<>();
+        MeterIndex meters = new MeterIndex(registry);
         for (Limit limit : LIMITS) {
-            if (refusals.hasGrown(limit.option(), count(limit.meters(), limit.tag(), limit.value()))) {
+            if (refusals.hasGrown(limit.option(), limit.refusals(meters))) {
                 alarms.add(alarm(limit.option(), limit.refused(), raiseOption(limit.option())));
             }
         }
         for (LimitedRate rate : rates) {
             if (rate.raisesAlarm()
                     && refusals.hasGrown(
-                            rate.id(), count(List.of(LimitedRate.REFUSED_METER), LimitedRate.TAG, rate.id()))) {
+                            rate.id(), meters.sum(LimitedRate.REFUSED_METER, LimitedRate.TAG, rate.id()))) {
                 alarms.add(alarm(rate));
             }
         }
@@ -125,15 +131,5 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
 
     private static String raiseOption(String option) {
         return "raise " + option + " and restart the nodes one at a time";
-    }
-
-    private long count(List<String> meters, String tag, String value) {
-        double total = 0;
-        for (String name : meters) {
-            for (Meter meter : registry.find(name).tag(tag, value).meters()) {
-                total += meter.measure().iterator().next().getValue();
-            }
-        }
-        return (long) total;
     }
 }

@@ -1,7 +1,5 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,10 +38,12 @@ public final class ResourceBudgetAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         List<Alarm> alarms = new ArrayList<>();
+        MeterIndex meters = new MeterIndex(registry);
         for (LimitedResource resource : budgets.get()) {
-            long used = gauge(ResourceBudget.USED_METER, resource);
-            long limit = gauge(ResourceBudget.LIMIT_METER, resource);
-            boolean refusing = refusedRecently(resource);
+            long used = meters.sum(ResourceBudget.USED_METER, ResourceBudget.TAG, resource.id());
+            long limit = meters.sum(ResourceBudget.LIMIT_METER, ResourceBudget.TAG, resource.id());
+            boolean refusing = refusals.hasGrown(
+                    resource, meters.sum(ResourceBudget.REFUSED_METER, ResourceBudget.TAG, resource.id()));
             if (refusing || (limit > 0 && used * 100.0 >= (double) limit * ALARM_PERCENT)) {
                 alarms.add(new Alarm(
                         Alarm.BUDGET_EXHAUSTED,
@@ -57,18 +57,6 @@ public final class ResourceBudgetAlarms implements AlarmTracker.Source {
             }
         }
         return alarms;
-    }
-
-    private boolean refusedRecently(LimitedResource resource) {
-        Counter counter = registry.find(ResourceBudget.REFUSED_METER)
-                .tag(ResourceBudget.TAG, resource.id())
-                .counter();
-        return refusals.hasGrown(resource, counter == null ? 0 : (long) counter.count());
-    }
-
-    private long gauge(String name, LimitedResource resource) {
-        Gauge gauge = registry.find(name).tag(ResourceBudget.TAG, resource.id()).gauge();
-        return gauge == null ? 0 : (long) gauge.value();
     }
 
     private static String amount(LimitedResource resource, long amount) {
