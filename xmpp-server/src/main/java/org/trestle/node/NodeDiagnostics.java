@@ -9,6 +9,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.turn.ClusterRelayRegistry;
+import org.trestle.operations.diagnostics.doctor.FlushTimeCheck;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor;
@@ -65,7 +66,8 @@ final class NodeDiagnostics implements AutoCloseable {
                 serving,
                 watch::bridgesConnected,
                 threads));
-        this.hostChecks = new HostChecks(() -> HostResources.now(config.data()));
+        this.hostChecks =
+                new HostChecks(() -> HostResources.now(config.data()), new FlushTimeCheck(cluster)::ofAllNodes);
     }
 
     Executor threads() {

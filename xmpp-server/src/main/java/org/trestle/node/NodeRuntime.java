@@ -115,7 +115,7 @@ final class NodeRuntime {
                 loops,
                 loop,
                 machine,
-                new AtomixLogFactory(),
+                new AtomixLogFactory(metrics),
                 metrics,
                 records);
         // Other threads are reading the Raft log, which takes a third of the startup time. Meanwhile this thread does

@@ -31,6 +31,7 @@ import org.trestle.operations.cluster.XmppServiceToggle;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
 import org.trestle.operations.diagnostics.alarms.MemberStartCommandCache;
 import org.trestle.operations.diagnostics.doctor.Doctor;
+import org.trestle.operations.diagnostics.doctor.FlushTimeCheck;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.doctor.WitnessChecks;
@@ -121,7 +122,7 @@ final class WitnessWiring {
                                 cluster, new MemberStartCommandCache(cluster, options.startCommand()), member -> null),
                         new WitnessAlarms(cluster),
                         new ClockAlarms(cluster, cluster.time(), () -> null))),
-                new HostChecks(() -> HostResources.now(config.data()))));
+                new HostChecks(() -> HostResources.now(config.data()), () -> FlushTimeCheck.ofThisNode(cluster))));
     }
 
     /** The other members would count on this node's copies of archives and files, which a witness does not serve. */
@@ -148,7 +149,7 @@ final class WitnessWiring {
                 loops,
                 loop,
                 new SystemTimers(loop, new BackgroundTaskHealth("timers", metrics)::failed),
-                new AtomixLogFactory(),
+                new AtomixLogFactory(metrics),
                 metrics,
                 CommittedStoreWriteSink.NONE));
         started.add("cluster", () -> NodeRuntime.await(cluster.close()));

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The services that a running cluster member offers to the rest of the node. Thread-safe. */
 public interface Cluster {
@@ -104,6 +105,11 @@ public interface Cluster {
      * standby gets them. A node that is about to stop must not take them back, because they would end with it.
      */
     default void keepSessionsAfterFencing(boolean keep) {}
+
+    /** Returns how long this node's latest flushes of the log took, or null if it has no log on disk. */
+    default @Nullable FlushTimes flushTimes() {
+        return null;
+    }
 
     /** Returns whether this node has given up its clients because its disk has stalled. Does not block. */
     default boolean isWithdrawn() {

@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.FlushTimes;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 
@@ -106,6 +108,11 @@ public interface ReplicatedLog {
     /** Returns the threads that block when the log's disk stalls. */
     default List<Thread> diskThreads() {
         return List.of();
+    }
+
+    /** Returns how long the latest flushes took, or null if the log has no disk. */
+    default @Nullable FlushTimes flushTimes() {
+        return null;
     }
 
     /** Stops the log. All acknowledged entries are on disk afterwards. */

@@ -30,6 +30,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterTime;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
+import org.trestle.cluster.api.FlushTimes;
 import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.MachineRecovery;
@@ -487,6 +488,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
 
     public ClusterTime time() {
         return time;
+    }
+
+    @Override
+    public @Nullable FlushTimes flushTimes() {
+        return host.log().flushTimes();
     }
 
     /** Returns the threads that read and write the log and its snapshots. */

@@ -49,6 +49,11 @@ record SiteTopology(
         return measured == null || state.level() < Cluster.LEVEL_VERIFIED_DATA ? Duration.ZERO : measured;
     }
 
+    @Override
+    public boolean sharesFlushes() {
+        return state.level() >= Cluster.LEVEL_READ_CONDITIONS;
+    }
+
     /**
      * A snapshot does not contain the writes to the store, so a witness cannot pass them on once it has discarded their
      * entries. It therefore keeps them until they would survive the loss of any one site without it.

@@ -20,10 +20,14 @@ final class AppendHandler {
     private final Runnable leaderHeard;
     private final AtomixLogReaderRegistry readers;
     private final Timers timers;
+    private final LogFlusher flusher;
     private long matchedTerm;
     private long matched;
     private long leaderCommitTerm;
     private long leaderCommit;
+
+    /** The index up to which the entries lack only this node's flush for a quorum; see {@link EarlyCommitNotifier}. */
+    private long commitIfFlushed;
 
     /** The latest commit index that a leader has sent, and the last entry known to match its log. Read on any thread. */
     private volatile long announcedCommit;
@@ -45,6 +49,7 @@ final class AppendHandler {
         this.leaderHeard = dependencies.leaderHeard();
         this.readers = dependencies.readers();
         this.timers = timers;
+        this.flusher = CachingRaftLog.flusherOf(raft);
     }
 
     CompletableFuture<AppendResponse> append(AppendRequest request, long quorumAge) {
@@ -56,7 +61,7 @@ final class AppendHandler {
                     .thenApply(response -> guards.refusal(request, response));
         }
         boolean overlap = !admitted.entries().isEmpty() && raft.getLogWriter().getLastIndex() > admitted.prevLogIndex();
-        return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
+        return raft.getRaftRole().onAppend(admitted).thenCompose(response -> {
             if (overlap) {
                 // The append may have truncated the log. Discard the log readers' buffers, so that the apply task,
                 // which runs later on this thread, does not read truncated entries.
@@ -66,10 +71,14 @@ final class AppendHandler {
                 clock.heardLeader(timers.nanos(), quorumAge);
                 leaderHeard.run();
                 if (response.succeeded()) {
-                    flushAndApply(admitted, response);
+                    matchedTerm = request.term();
+                    matched = response.lastLogIndex();
+                    received = matched;
+                    apply();
+                    return whenFlushed(response);
                 }
             }
-            return response;
+            return CompletableFuture.completedFuture(response);
         });
     }
 
@@ -83,16 +92,25 @@ final class AppendHandler {
     }
 
     /**
-     * Flushes before acknowledging. Atomix alone acknowledges entries that are not on disk yet, so a power failure
-     * could lose them.
+     * Delays an acknowledgement until its entries are on disk, which Atomix does not. That includes the response to a
+     * heartbeat, which acknowledges the earlier entries.
      */
-    private void flushAndApply(AppendRequest request, AppendResponse response) {
-        // Flush even for a heartbeat, because its response also acknowledges the entries that were written earlier.
-        raft.getLogWriter().flush();
-        matchedTerm = request.term();
-        matched = response.lastLogIndex();
-        received = matched;
-        apply();
+    private CompletableFuture<AppendResponse> whenFlushed(AppendResponse success) {
+        CompletableFuture<AppendResponse> response = new CompletableFuture<>();
+        flusher.whenFlushed(success.lastLogIndex(), () -> {
+            // The leader of a newer term may have replaced the entries meanwhile.
+            response.complete(
+                    raft.getTerm() == success.term()
+                            ? success
+                            : AppendResponse.builder()
+                                    .withStatus(RaftResponse.Status.OK)
+                                    .withTerm(raft.getTerm())
+                                    .withSucceeded(false)
+                                    .withLastLogIndex(raft.getLogWriter().getLastIndex())
+                                    .build());
+            apply();
+        });
+        return response;
     }
 
     /**
@@ -100,8 +118,14 @@ final class AppendHandler {
      * log, without waiting for the next heartbeat.
      */
     void advance(long term, long commit) {
+        advance(term, commit, commit);
+    }
+
+    /** Like {@link #advance(long, long)}, with a further index that is committed as soon as this node has flushed it. */
+    void advance(long term, long commit, long ifFlushed) {
         if (term >= leaderCommitTerm) {
             leaderCommit = term == leaderCommitTerm ? Math.max(leaderCommit, commit) : commit;
+            commitIfFlushed = term == leaderCommitTerm ? Math.max(commitIfFlushed, ifFlushed) : ifFlushed;
             leaderCommitTerm = term;
             apply();
         }
@@ -110,7 +134,7 @@ final class AppendHandler {
     /**
      * Applies the committed entries, but only up to the last entry that is known to match the leader's log. The
      * leader's commit index can be higher than that, because it may arrive before the entries do.
-     * {@link EarlyCommitNotifier} relies on this.
+     * Entries that a quorum has flushed without this node do not wait for its disk.
      */
     private void apply() {
         if (leaderCommitTerm != matchedTerm
@@ -118,7 +142,7 @@ final class AppendHandler {
                 || raft.getRole() == RaftServer.Role.LEADER) {
             return;
         }
-        long known = Math.min(leaderCommit, matched);
+        long known = Math.min(matched, Math.max(leaderCommit, Math.min(commitIfFlushed, flusher.flushedIndex())));
         if (known > raft.getCommitIndex()) {
             raft.setFirstCommitIndex(known);
             raft.setCommitIndex(known);

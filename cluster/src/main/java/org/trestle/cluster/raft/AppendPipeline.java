@@ -16,7 +16,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.LogException;
 
 /**
- * Lets the leader send new entries to a distant member at once. Atomix alone sends at most two append requests of 32 KiB
+ * Lets the leader send new entries to a member at once. Atomix alone sends at most two append requests of 32 KiB
  * per round trip. This class hides further requests from Atomix's count while they are in flight. Runs on the Raft thread.
  */
 final class AppendPipeline {
@@ -65,7 +65,7 @@ final class AppendPipeline {
             MemberId to, AppendRequest request, CompletableFuture<AppendResponse> response) {
         RaftMemberContext member = raft.getCluster().getMemberState(to);
         long distance = topology.distance(to);
-        if (member == null || distance == 0) {
+        if (member == null || !topology.allowsPipelining(distance)) {
             return response;
         }
         if (term != request.term()) {

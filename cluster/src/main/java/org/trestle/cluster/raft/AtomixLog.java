@@ -33,10 +33,12 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.FlushTimes;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.CatchUpProgress;
@@ -71,6 +73,7 @@ final class AtomixLog implements ReplicatedLog {
     private final DeduplicatingStateMachine replica;
     private final RaftMessageSender link;
     private final RaftContext raft;
+    private final LogFlusher flusher;
     private final AtomixLogReaderRegistry readers;
     private final RaftRolePeriodicTasks maintenance;
     private final AppendHandler appends;
@@ -132,6 +135,7 @@ final class AtomixLog implements ReplicatedLog {
                 settings.tuning().election(), () -> topology.rank(self) == MemberTopology.LeaderRank.WITNESS);
         raft = RaftContextFactory.context(
                 settings, self, new RaftProtocolAdapter(this::send), type, topology, this::committed, this::applying);
+        flusher = CachingRaftLog.flusherOf(raft);
         commitNotifier = new CommitNotifier(raft, entries, timers);
         LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
                 raft, control, timers, link, clock, settings.tuning(), settings.stateMachine()::isIdle);
@@ -143,7 +147,7 @@ final class AtomixLog implements ReplicatedLog {
         appends = new AppendHandler(
                 new AppendHandler.Dependencies(raft, guards, clock, () -> leaderHeard(loss), readers), timers);
         leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance, topology);
-        preference = new LeaderPreference(raft, topology, clock);
+        preference = new LeaderPreference(raft, topology, clock, lightweightHeartbeats);
         WitnessCandidacy candidacy =
                 new WitnessCandidacy(raft, topology, clock, avoidance, maintenance.election(), timers);
         preVotes = new PreVotePolicy(
@@ -180,7 +184,7 @@ final class AtomixLog implements ReplicatedLog {
                 raft.getThreadContext(),
                 raft.getServiceManager().executor(),
                 applied,
-                () -> topology.span(raft));
+                new BatchPacer(topology, () -> topology.span(raft), lightweightHeartbeats::slowestFlushNanos));
         replica.onBatch(batcher::applied);
         session = new RaftClientSession(raft, link, appends, type, options.session(), timers, this::begin);
         membership = new MembershipChange(raft, link, timers, appends::catchUpProgress);
@@ -189,15 +193,22 @@ final class AtomixLog implements ReplicatedLog {
         raft.addLeaderElectionListener(this::leaderFound);
         compatible.handle(RaftMessageSender.SUBJECT, this::receive);
         commitNotifier.receive(this::advance);
-        lightweightHeartbeats.receive((term, commit, age, rest) -> {
+        lightweightHeartbeats.receive(this::reportedFlushNanos, (term, commit, age, rest) -> {
             clock.heardLeader(timers.nanos(), age);
             clock.leaderAnnouncedDelay(timers.nanos(), rest);
             loss.leaderHeard();
             maintenance.election().onHeartbeat();
             if (commit > raft.getCommitIndex()) {
-                advance(term, commit);
+                advance(term, commit, commit);
             }
         });
+    }
+
+    /** A node that is about to stop reports no flush time, so that no leader counts on its disk. */
+    private long reportedFlushNanos() {
+        return avoidance.isOn() && !avoidance.isWitness()
+                ? LightweightHeartbeats.NO_FLUSH_TIME
+                : flusher.durations().median();
     }
 
     private void leaderHeard(LeaderLossDetector loss) {
@@ -339,9 +350,9 @@ final class AtomixLog implements ReplicatedLog {
         history.committed(entry);
     }
 
-    private void advance(long term, long commit) {
+    private void advance(long term, long commit, long ifFlushed) {
         if (!closed) {
-            raft.getThreadContext().execute(() -> appends.advance(term, commit));
+            raft.getThreadContext().execute(() -> appends.advance(term, commit, ifFlushed));
         }
     }
 
@@ -429,7 +440,10 @@ final class AtomixLog implements ReplicatedLog {
             raft.transition(RaftServer.Role.INACTIVE);
         }
         MemberId preferred = preference.successor(handler.settled(), timers.nanos());
-        if (preferred != null) {
+        MemberId faster = preference.fasterSuccessor(handler.settled(), timers.nanos());
+        if (faster != null) {
+            leadershipTransfer.begin(faster);
+        } else if (preferred != null) {
             leadershipTransfer.beginWhenCaughtUp(preferred);
         }
         if (raft.getRole() != RaftServer.Role.LEADER) {
@@ -533,7 +547,15 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public List<Thread> diskThreads() {
-        return threads.list();
+        return Stream.concat(threads.list().stream(), flusher.disk().threads().stream())
+                .toList();
+    }
+
+    @Override
+    public FlushTimes flushTimes() {
+        return new FlushTimes(
+                Duration.ofNanos(flusher.durations().median()),
+                Duration.ofNanos(flusher.durations().max()));
     }
 
     @Override
@@ -598,6 +620,7 @@ final class AtomixLog implements ReplicatedLog {
     /** Releases files and threads. Blocks, so it must not run on one of those threads. */
     void finish(CompletableFuture<Void> done) {
         raft.close();
+        flusher.disk().close();
         try {
             settings.directory().close();
             done.complete(null);

@@ -1,11 +1,16 @@
 package org.trestle.cluster.raft;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.LatencyHistogram;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogException;
@@ -23,8 +28,15 @@ public final class AtomixLogFactory implements ReplicatedLogFactory {
     private final Options options;
 
     /** Creates the engine with the production options. */
-    public AtomixLogFactory() {
-        this(new Options(8 << 20, 640 << 10, Duration.ofSeconds(90), ProcessHalter.PROCESS, null));
+    public AtomixLogFactory(MeterRegistry metrics) {
+        Timer flushes = LatencyHistogram.timer("cluster.flush.duration", metrics);
+        options = new Options(
+                8 << 20,
+                640 << 10,
+                Duration.ofSeconds(90),
+                ProcessHalter.PROCESS,
+                null,
+                () -> new SystemLogDisk(nanos -> flushes.record(nanos, TimeUnit.NANOSECONDS)));
     }
 
     AtomixLogFactory(Options options) {
@@ -39,13 +51,24 @@ public final class AtomixLogFactory implements ReplicatedLogFactory {
      * @param session how long a partitioned node keeps its Raft session
      * @param halt stops the process
      * @param usableSpace supplies the free disk space in bytes; if null, the file system is asked
+     * @param disks creates the disk of each log
      */
     record Options(
             int segmentBytes,
             int entryBytes,
             Duration session,
             ProcessHalter halt,
-            @Nullable LongSupplier usableSpace) {}
+            @Nullable LongSupplier usableSpace,
+            Supplier<LogDisk> disks) {
+        Options(
+                int segmentBytes,
+                int entryBytes,
+                Duration session,
+                ProcessHalter halt,
+                @Nullable LongSupplier usableSpace) {
+            this(segmentBytes, entryBytes, session, halt, usableSpace, () -> new SystemLogDisk(nanos -> {}));
+        }
+    }
 
     @Override
     public CompletionStage<ReplicatedLog> open(

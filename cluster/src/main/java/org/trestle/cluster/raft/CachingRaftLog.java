@@ -36,7 +36,7 @@ final class CachingRaftLog extends RaftLog {
             RaftContext raft,
             SegmentedJournal<RaftLogEntry> journal,
             LogDirectory directory,
-            ProcessHalter halt,
+            AtomixLogFactory.Options options,
             SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         super(journal, false);
@@ -46,22 +46,28 @@ final class CachingRaftLog extends RaftLog {
         this.writer = new Writer();
         SegmentSwitcher segments = new SegmentSwitcher(journal);
         this.segmentRoller = new IdleSegmentRoller(segments);
-        this.flushes = new LogFlusher(journal, directory.synced(), halt);
+        this.flushes = new LogFlusher(
+                journal, directory.synced(), options.halt(), options.disks().get(), raft.getThreadContext());
         this.truncator = new LogTruncator(journal, segments, flushes, directory);
         current = field(SegmentedJournalReader.class, "currentReader");
     }
 
     /** Replaces the log that Atomix has opened. Must be called before the first read or write. */
     @SuppressWarnings("unchecked") // The casts match the declared types of the Atomix fields.
-    static void set(RaftContext raft, LogDirectory directory, ProcessHalter halt, SnapshotPolicy snapshots)
+    static void set(
+            RaftContext raft, LogDirectory directory, AtomixLogFactory.Options options, SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         Object journal = field(RaftLog.class, "journal").get(raft.getLog());
         CachingRaftLog log =
-                new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, directory, halt, snapshots);
+                new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, directory, options, snapshots);
         raft.getLogReader().close();
         field(RaftContext.class, "raftLog").set(raft, log);
         field(RaftContext.class, "logWriter").set(raft, log.writer);
         field(RaftContext.class, "logReader").set(raft, log.openReader(1, JournalReader.Mode.ALL));
+    }
+
+    static LogFlusher flusherOf(RaftContext raft) {
+        return ((CachingRaftLog) raft.getLog()).flushes;
     }
 
     static Field field(Class<?> type, String name) throws NoSuchFieldException {

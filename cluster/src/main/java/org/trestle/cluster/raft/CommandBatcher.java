@@ -1,5 +1,6 @@
 package org.trestle.cluster.raft;
 
+import io.atomix.utils.concurrent.Scheduled;
 import io.atomix.utils.concurrent.ThreadContext;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -8,12 +9,12 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ClusterUnavailableException;
@@ -21,7 +22,7 @@ import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.log.LogTuning;
 
 /**
- * Batches this node's commands. One batch is in flight at a time, or several if members are distant. The commands
+ * Batches this node's commands. Several batches can be in flight, at intervals that {@link BatchPacer} chooses. The commands
  * that queue up meanwhile form the next one. The queue is bounded in bytes. Commands time out only while no batch completes, so a slow cluster delays
  * its callers instead of refusing them.
  *
@@ -32,12 +33,6 @@ final class CommandBatcher {
     static final int BATCH_BYTES = 256 << 10;
     /** Maximum size of one command. */
     static final int COMMAND_BYTES = 512 << 10;
-
-    /** Among distant members, a command waits for at most the duration of a commit divided by this number. */
-    private static final int BATCHES_PER_COMMIT = 8;
-
-    /** The response to a follower takes two round trips, and the first batches are paced as if it took one. */
-    private static final int MAX_BATCHES_IN_FLIGHT = 2 * BATCHES_PER_COMMIT + 1;
 
     private static final int OVERHEAD = 64;
     private static final Duration SWEEP = Duration.ofMillis(100);
@@ -75,17 +70,19 @@ final class CommandBatcher {
     private final class SentBatch implements RaftClientSession.CommitCallback {
         final long first;
         final List<PendingCommand> commands;
+        final int bytes;
         final long sentAt = timers.nanos();
         volatile byte @Nullable [] results;
 
-        SentBatch(long first, List<PendingCommand> commands) {
+        SentBatch(long first, List<PendingCommand> commands, int bytes) {
+            this.bytes = bytes;
             this.first = first;
             this.commands = commands;
         }
 
         @Override
         public void committed(long index, byte[] answered) {
-            commitNanos = timers.nanos() - sentAt;
+            pacer.committed(timers.nanos() - sentAt, bytes);
             if (!isComplete()) {
                 // This node may receive a snapshot instead of the entry. The callers' callbacks may be slow, so they
                 // must not run on the Raft thread.
@@ -114,12 +111,10 @@ final class CommandBatcher {
     private final Executor applyingThread;
     private final AppliedIndex applied;
     private @Nullable RaftClientSession session;
-    private final LongSupplier spanNanos;
+    private final BatchPacer pacer;
     private volatile long firstSession;
     private long next = 1;
-    private long lastSentNanos;
-    private long commitNanos;
-    private boolean pacing;
+    private @Nullable Scheduled pacingTimer;
     private boolean sweeping;
 
     /** No command times out before this time. Guarded by the lock. */
@@ -127,7 +122,6 @@ final class CommandBatcher {
 
     private volatile boolean closed;
 
-    /** @param spanNanos supplies the longest round-trip time to a voter, or 0 if all are close */
     CommandBatcher(
             long node,
             LogTuning tuning,
@@ -135,8 +129,8 @@ final class CommandBatcher {
             ThreadContext raftThread,
             Executor applyingThread,
             AppliedIndex applied,
-            LongSupplier spanNanos) {
-        this.spanNanos = spanNanos;
+            BatchPacer pacer) {
+        this.pacer = pacer;
         this.node = node;
         this.tuning = tuning;
         this.timers = timers;
@@ -251,38 +245,47 @@ final class CommandBatcher {
      */
     void sendNextBatch() {
         RaftClientSession ready = session;
-        while (ready != null && !closed && ready.hasLeader() && (ready.outstanding() == 0 || mayPipeline(ready))) {
+        while (ready != null && !closed && ready.hasLeader() && maySend(ready)) {
             SentBatch batch = nextBatch();
             if (batch == null) {
                 return;
             }
             CommandBatch entry = entryOf(batch.commands);
             next = entry.last() + 1;
-            lastSentNanos = batch.sentAt;
+            pacer.sent(batch.sentAt, batch.bytes);
+            if (pacingTimer != null) {
+                pacingTimer.cancel();
+                pacingTimer = null;
+            }
             ready.submit(entry.encode(), batch);
         }
     }
 
-    /**
-     * Returns whether another batch may follow those in flight now, and otherwise arranges to be asked again. The batches
-     * are spread over the duration of a commit, so they grow when the cluster is busy.
-     */
-    private boolean mayPipeline(RaftClientSession ready) {
-        long span = spanNanos.getAsLong();
-        if (span == 0 || pacing || ready.outstanding() >= MAX_BATCHES_IN_FLIGHT) {
+    /** Returns whether a batch may be sent now. Otherwise a timer or the next commit asks again. */
+    private boolean maySend(RaftClientSession ready) {
+        boolean isUrgent;
+        synchronized (lock) {
+            isUrgent = !urgent.isEmpty();
+            if (!isUrgent && queue.isEmpty()) {
+                return false;
+            }
+        }
+        OptionalLong oldest = ready.oldestSubmittedAt();
+        if (oldest.isEmpty()) {
+            return true;
+        }
+        long wait = pacer.waitNanos(timers.nanos(), oldest.getAsLong(), isUrgent);
+        if (wait == BatchPacer.UNTIL_COMMIT) {
             return false;
         }
-        long interval = Math.min(span, Math.max(span, commitNanos) / BATCHES_PER_COMMIT);
-        long waitMillis =
-                Duration.ofNanos(lastSentNanos + interval - timers.nanos()).toMillis();
-        if (waitMillis > 0) {
-            pacing = true;
-            raftThread.schedule(Duration.ofMillis(waitMillis), () -> {
-                pacing = false;
+        long waitMillis = Duration.ofNanos(wait).toMillis(); // Atomix's timers count whole milliseconds.
+        if (waitMillis > 0 && pacingTimer == null) {
+            pacingTimer = raftThread.schedule(Duration.ofMillis(waitMillis), () -> {
+                pacingTimer = null;
                 sendNextBatch();
             });
         }
-        return waitMillis <= 0;
+        return waitMillis == 0;
     }
 
     private CommandBatch entryOf(List<PendingCommand> batch) {
@@ -300,7 +303,7 @@ final class CommandBatcher {
     private @Nullable SentBatch nextBatch() {
         List<PendingCommand> batch = new ArrayList<>();
         synchronized (lock) {
-            long bytes = 0;
+            int bytes = 0;
             CommandBatch.Kind kind = null;
             Deque<PendingCommand> source = urgent.isEmpty() ? queue : urgent;
             while (!source.isEmpty()) {
@@ -316,7 +319,7 @@ final class CommandBatcher {
             if (batch.isEmpty()) {
                 return null;
             }
-            sent.add(new SentBatch(next, batch));
+            sent.add(new SentBatch(next, batch, bytes));
             return sent.getLast();
         }
     }

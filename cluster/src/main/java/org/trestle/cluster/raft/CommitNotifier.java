@@ -9,7 +9,6 @@ import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerTransport;
@@ -45,11 +44,19 @@ final class CommitNotifier {
         last = timers.nanos() - MIN_INTERVAL_NANOS;
     }
 
-    /** Passes each received term and commit index to {@code advance}, on any thread. */
-    void receive(BiConsumer<Long, Long> advance) {
+    /** Receives the notifications on a follower, on any thread. */
+    interface Listener {
+        /** @param ifFlushed the index that is committed as soon as the follower has flushed it */
+        void advance(long term, long commit, long ifFlushed);
+    }
+
+    void receive(Listener listener) {
         transport.onMessage(SUBJECT, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES) {
-                advance.accept(body.readLong(), body.readLong());
+                long term = body.readLong();
+                long ifFlushed = body.readLong();
+                // Releases before 1.2 neither send nor read the third number.
+                listener.advance(term, body.readableBytes() >= Long.BYTES ? body.readLong() : 0, ifFlushed);
             }
         });
     }
@@ -98,8 +105,11 @@ final class CommitNotifier {
         }
     }
 
-    void send(NodeId follower, long commit) {
-        ByteBuf message = Unpooled.buffer(2 * Long.BYTES);
-        transport.send(follower, SUBJECT, message.writeLong(raft.getTerm()).writeLong(commit));
+    void send(NodeId follower, long ifFlushed) {
+        ByteBuf message = Unpooled.buffer(3 * Long.BYTES);
+        transport.send(
+                follower,
+                SUBJECT,
+                message.writeLong(raft.getTerm()).writeLong(ifFlushed).writeLong(raft.getCommitIndex()));
     }
 }

@@ -12,8 +12,8 @@ import org.trestle.cluster.log.MemberTopology.LeaderRank;
 
 /**
  * Saves a distant voter the round trip in which it would wait for the commit index. When all but one member of a quorum
- * have flushed an entry, the leader reports it to that voter as committed. A follower applies only entries that it has
- * flushed itself in the same term, so it completes the quorum by then. Runs on the Raft thread.
+ * have flushed an entry, the leader reports it to that voter. The voter applies the entry when it has
+ * flushed it too in the same term, so it completes the quorum by then. Runs on the Raft thread.
  */
 final class EarlyCommitNotifier {
     private final RaftContext raft;
@@ -31,7 +31,7 @@ final class EarlyCommitNotifier {
         this.settled = settled;
     }
 
-    /** Call this after the leader has sent entries, and after a follower has acknowledged some. */
+    /** Call this after the leader has flushed entries, and after a follower has acknowledged some. */
     void update() {
         // While the membership changes, only the leader decides what a quorum is.
         if (!settled.getAsBoolean()
@@ -43,7 +43,7 @@ final class EarlyCommitNotifier {
             term = raft.getTerm();
             reported.clear();
         }
-        raft.getLogWriter().flush();
+
         List<RaftMemberContext> voters = raft.getCluster()
                 .getActiveMemberStates(Comparator.comparingLong(RaftMemberContext::getMatchIndex)
                         .reversed());
@@ -66,7 +66,7 @@ final class EarlyCommitNotifier {
      * @param voters all voters except the leader, by descending match index
      */
     private long lacksOnly(RaftMemberContext voter, List<RaftMemberContext> voters) {
-        long index = raft.getLogWriter().getLastIndex();
+        long index = CachingRaftLog.flusherOf(raft).flushedIndex();
         int missing = raft.getCluster().getQuorum() - 2;
         for (RaftMemberContext other : voters) {
             if (missing > 0 && !other.equals(voter)) {

@@ -23,22 +23,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupCommit {
     private static final Duration MIN_INTERVAL = Duration.ofMillis(3);
-    private static final Duration MAX_INTERVAL = Duration.ofMillis(4);
+    static final Duration MAX_INTERVAL = Duration.ofMillis(4);
 
     /** A node is expected to submit another batch for this long after its last one. */
     private static final Duration ACTIVE_PERIOD = Duration.ofMillis(30);
 
     private final Scheduler raftThread;
     private final LongSupplier nanos;
-    private final Runnable afterRound;
+
     private final Map<MemberId, Long> lastSubmitted = new HashMap<>();
     private List<Runnable> waiting = new ArrayList<>();
     private @Nullable Scheduled timer;
     private long lastRoundNanos;
 
-    /** @param afterRound runs when the batches of a round have been appended */
-    GroupCommit(Scheduler raftThread, LongSupplier nanos, Runnable afterRound) {
-        this.afterRound = afterRound;
+    GroupCommit(Scheduler raftThread, LongSupplier nanos) {
         this.raftThread = raftThread;
         this.nanos = nanos;
         this.lastRoundNanos = nanos.getAsLong() - MAX_INTERVAL.toNanos();
@@ -74,6 +72,5 @@ final class GroupCommit {
         List<Runnable> round = waiting;
         waiting = new ArrayList<>();
         round.forEach(Runnable::run);
-        afterRound.run();
     }
 }

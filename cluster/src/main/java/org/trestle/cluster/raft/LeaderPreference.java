@@ -5,20 +5,28 @@ import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.protocols.raft.impl.RaftContext;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.MemberTopology.LeaderRank;
 
 /**
- * Decides when a leader hands over to a member in the preferred site. That member must have answered for some time, so
+ * Decides when a leader hands over to a member in the preferred site, or to one with a faster disk. That member must have answered for some time, so
  * that an unstable link does not move the leadership back and forth. Runs on the Raft thread.
  */
 final class LeaderPreference {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderPreference.class);
     private static final long MIN_WAIT_NANOS = ElectionBackoff.STABLE_TIME.toNanos();
     private static final long MAX_WAIT_NANOS = Duration.ofMinutes(10).toNanos();
 
     private final RaftContext raft;
     private final TopologyView topology;
     private final QuorumContactTracker clock;
+    private final LightweightHeartbeats heartbeats;
+    private final RecentDurations flushes;
+    private final SlowDiskPolicy disks;
 
     /** Doubles with each attempt, because the member may reach this leader but no quorum. */
     private long waitNanos = MIN_WAIT_NANOS;
@@ -28,14 +36,18 @@ final class LeaderPreference {
     private long term;
     private long termSince;
 
-    LeaderPreference(RaftContext raft, TopologyView topology, QuorumContactTracker clock) {
+    LeaderPreference(
+            RaftContext raft, TopologyView topology, QuorumContactTracker clock, LightweightHeartbeats heartbeats) {
         this.raft = raft;
         this.topology = topology;
         this.clock = clock;
+        this.heartbeats = heartbeats;
+        this.flushes = CachingRaftLog.flusherOf(raft).durations();
+        this.disks = new SlowDiskPolicy(flushes);
     }
 
     /**
-     * Returns the member to which this node should hand over now, or null. Call this periodically in every role.
+     * Returns the member in the preferred site to which this node should hand over now, or null. Call this periodically in every role.
      *
      * @param leads whether this node is the leader and accepts commands
      */
@@ -68,12 +80,45 @@ final class LeaderPreference {
         return null;
     }
 
+    /** Like {@link #successor}, for a leader whose disk is persistently slow. */
+    @Nullable
+    MemberId fasterSuccessor(boolean leads, long now) {
+        SlowDiskPolicy.Voter faster = disks.successor(
+                leads ? voters(now) : List.of(), raft.getCluster().getQuorum(), now);
+        if (faster == null) {
+            return null;
+        }
+        LOG.warn(
+                "This leader hands over because its disk is slow: a flush takes {} ms here and {} ms on node={}; see \"trestle doctor\"",
+                Duration.ofNanos(flushes.median()).toMillis(),
+                Duration.ofNanos(faster.flushNanos()).toMillis(),
+                faster.id().id());
+        return faster.id();
+    }
+
+    private List<SlowDiskPolicy.Voter> voters(long now) {
+        List<SlowDiskPolicy.Voter> voters = new ArrayList<>();
+        for (RaftMemberContext voter : raft.getCluster().getActiveMemberStates()) {
+            MemberId id = voter.getMember().memberId();
+            long flushNanos = heartbeats.flushNanos(voter);
+            if (flushNanos != LightweightHeartbeats.NO_FLUSH_TIME && answers(id, now)) {
+                voters.add(new SlowDiskPolicy.Voter(id, topology.rank(id), flushNanos, topology.distance(id)));
+            }
+        }
+        return voters;
+    }
+
     private boolean qualifies(MemberId member, long now) {
+        return answers(member, now)
+                && topology.rank(member) == LeaderRank.PREFERRED
+                && !disks.isTooSlowToLead(member, voters(now), raft.getCluster().getQuorum());
+    }
+
+    private boolean answers(MemberId member, long now) {
         RaftMemberContext state = raft.getCluster().getMemberState(member);
         long silence = now - clock.answered(member, 0) - clock.idleDelay();
         return state != null
                 && state.getMatchIndex() > 0
-                && silence < 2 * raft.getElectionTimeout().toNanos()
-                && topology.rank(member) == LeaderRank.PREFERRED;
+                && silence < 2 * raft.getElectionTimeout().toNanos();
     }
 }

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
@@ -69,8 +70,13 @@ final class LeadershipTransfer {
 
     CompletableFuture<Void> begin() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        raft.getThreadContext().execute(() -> transfer(done));
+        raft.getThreadContext().execute(() -> transfer(null, done));
         return done;
+    }
+
+    /** Transfers leadership now, to {@code favorite} unless another voter has more of the log. */
+    void begin(MemberId favorite) {
+        transfer(favorite, new CompletableFuture<>());
     }
 
     /**
@@ -95,19 +101,19 @@ final class LeadershipTransfer {
             return;
         }
         if (member.getMatchIndex() >= raft.getLogWriter().getLastIndex()) {
-            transfer(new CompletableFuture<>());
+            begin(successor);
         } else {
             waitingForSuccessor = true;
             raft.getThreadContext().schedule(CATCH_UP_CHECK, () -> awaitCatchUp(successor, term, deadline));
         }
     }
 
-    private void transfer(CompletableFuture<Void> done) {
+    private void transfer(@Nullable MemberId favorite, CompletableFuture<Void> done) {
         if (raft.getRole() != RaftServer.Role.LEADER) {
             done.complete(null);
             return;
         }
-        List<MemberId> voters = voters();
+        List<MemberId> voters = voters(favorite);
         if (voters.isEmpty()) {
             done.completeExceptionally(
                     new ClusterUnavailableException("there is no other voting member to hand leadership to"));
@@ -124,7 +130,7 @@ final class LeadershipTransfer {
                         (response, error) -> {
                             timer.cancel();
                             if (error == null && response.status() == RaftResponse.Status.OK) {
-                                release(done);
+                                release(favorite, done);
                             } else {
                                 giveUp(term, done);
                             }
@@ -144,16 +150,17 @@ final class LeadershipTransfer {
         done.complete(null);
     }
 
-    /** Returns the other voters by descending match index, and then by rank. Witnesses come last. */
-    private List<MemberId> voters() {
+    /** Returns the other voters by descending match index, then the favorite, and then by rank. Witnesses come last. */
+    private List<MemberId> voters(@Nullable MemberId favorite) {
         Function<RaftMemberContext, LeaderRank> rank =
                 voter -> topology.rank(voter.getMember().memberId());
         return raft
                 .getCluster()
-                .getActiveMemberStates(
-                        Comparator.comparing((RaftMemberContext voter) -> rank.apply(voter) == LeaderRank.WITNESS)
-                                .thenComparingLong(voter -> -voter.getMatchIndex())
-                                .thenComparing(rank))
+                .getActiveMemberStates(Comparator.comparing(
+                                (RaftMemberContext voter) -> rank.apply(voter) == LeaderRank.WITNESS)
+                        .thenComparingLong(voter -> -voter.getMatchIndex())
+                        .thenComparing(voter -> !voter.getMember().memberId().equals(favorite))
+                        .thenComparing(rank))
                 .stream()
                 .map(voter -> voter.getMember().memberId())
                 .toList();
@@ -168,9 +175,9 @@ final class LeadershipTransfer {
                 : CompletableFuture.completedFuture(null);
     }
 
-    private void release(CompletableFuture<Void> done) {
+    private void release(@Nullable MemberId favorite, CompletableFuture<Void> done) {
         // Sort the voters again, because their match indexes may have changed while the entries were being committed.
-        List<MemberId> voters = voters();
+        List<MemberId> voters = voters(favorite);
         if (voters.isEmpty()) {
             done.complete(null);
             return;

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
@@ -26,6 +27,7 @@ import org.trestle.cluster.transport.PeerTransport;
 final class LightweightHeartbeats {
     private static final String HEARTBEAT = "beat";
     static final String ANSWER = "beating";
+    static final long NO_FLUSH_TIME = -1;
     /** Every this many rounds, each member gets a full Atomix heartbeat. */
     private static final int FULL_HEARTBEAT_EVERY = 30;
     /**
@@ -36,7 +38,7 @@ final class LightweightHeartbeats {
      */
     private static final int STABLE_TIMEOUTS = 10;
     /**
-     * The value of the last field of a heartbeat response. It tells the leader that this follower tolerates the longer
+     * The value of the third field of a heartbeat response. It tells the leader that this follower tolerates the longer
      * heartbeat interval that the leader announces in an idle cluster.
      */
     private static final long SUPPORTS_IDLE_DELAY = 1;
@@ -54,6 +56,9 @@ final class LightweightHeartbeats {
     /** The members that support the longer heartbeat interval for an idle cluster. */
     private final Set<NodeId> idleCapable = ConcurrentHashMap.newKeySet();
 
+    /** The flush time in each member's latest response. Releases before 1.2 report none. */
+    private final Map<NodeId, Long> flushTimes = new ConcurrentHashMap<>();
+
     private final BooleanSupplier idle;
     private final long idleDelayNanos;
     private final long stableNanos;
@@ -70,6 +75,7 @@ final class LightweightHeartbeats {
     private long next;
 
     private int rounds;
+    private volatile long slowestFlushNanos;
 
     /** Handles a heartbeat on a follower. Called on an event loop. */
     @FunctionalInterface
@@ -100,7 +106,8 @@ final class LightweightHeartbeats {
         this.idle = idle;
     }
 
-    void receive(HeartbeatListener listener) {
+    /** @param flushNanos supplies the flush time that this node reports to its leader, or {@link #NO_FLUSH_TIME} */
+    void receive(LongSupplier flushNanos, HeartbeatListener listener) {
         transport.onMessage(HEARTBEAT, (from, body) -> {
             if (body.readableBytes() < 4 * Long.BYTES) {
                 return;
@@ -111,8 +118,15 @@ final class LightweightHeartbeats {
             long sent = body.readLong();
             if (follows(from, term)) {
                 listener.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
+                slowestFlushNanos = body.readableBytes() >= Long.BYTES ? body.readLong() : 0;
                 transport.send(
-                        from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
+                        from,
+                        ANSWER,
+                        message(4)
+                                .writeLong(term)
+                                .writeLong(sent)
+                                .writeLong(SUPPORTS_IDLE_DELAY)
+                                .writeLong(flushNanos.getAsLong()));
             }
             // If this node is not a follower of the sender, it does not answer. The sender then falls back to a full
             // Atomix heartbeat, and learns this node's term from the response.
@@ -127,8 +141,23 @@ final class LightweightHeartbeats {
                 } else {
                     idleCapable.remove(from);
                 }
+                flushTimes.put(
+                        from,
+                        body.readableBytes() >= 2 * Long.BYTES
+                                ? body.skipBytes(Long.BYTES).readLong()
+                                : NO_FLUSH_TIME);
             }
         });
+    }
+
+    /** Returns the flush time that a member has last reported to this leader, or {@link #NO_FLUSH_TIME}. */
+    long flushNanos(RaftMemberContext member) {
+        return flushTimes.getOrDefault(node(member), NO_FLUSH_TIME);
+    }
+
+    /** Returns the flush time of the slowest member according to the leader, or 0 if it is unknown. */
+    long slowestFlushNanos() {
+        return slowestFlushNanos;
     }
 
     private static ByteBuf message(int numbers) {
@@ -159,6 +188,9 @@ final class LightweightHeartbeats {
      */
     long round() {
         rounds++;
+        slowestFlushNanos = raft.getCluster().getRemoteMemberStates().stream()
+                .mapToLong(this::flushNanos)
+                .reduce(CachingRaftLog.flusherOf(raft).durations().median(), Math::max);
         before = next;
         long now = timers.nanos();
         boolean idleAndHealthy = idle.getAsBoolean()
@@ -189,12 +221,13 @@ final class LightweightHeartbeats {
         transport.send(
                 node,
                 HEARTBEAT,
-                message(5)
+                message(6)
                         .writeLong(raft.getTerm())
                         .writeLong(raft.getCommitIndex())
                         .writeLong(link.quorumAge(raft, member.getMember().memberId()))
                         .writeLong(now)
-                        .writeLong(next));
+                        .writeLong(next)
+                        .writeLong(slowestFlushNanos));
         Long answered = answers.get(node);
         if (answered == null || overdue(answered, now) || rounds % FULL_HEARTBEAT_EVERY == 0 || isBehind(member)) {
             return false;
@@ -217,6 +250,7 @@ final class LightweightHeartbeats {
     /** Discards earlier responses when this node becomes leader. */
     void lead() {
         answers.clear();
+        flushTimes.clear();
         lastActive = timers.nanos();
     }
 }

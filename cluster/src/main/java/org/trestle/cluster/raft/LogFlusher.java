@@ -6,7 +6,12 @@ import io.atomix.storage.journal.SegmentedJournalWriter;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +21,9 @@ import org.trestle.base.io.DurableFiles;
  * Flushes log writes to disk, including the directory entry of a new segment file. Atomix itself never flushes, because
  * it does not pass its flush-on-commit option on to its journal. If a flush fails, this class stops the process,
  * because Atomix would swallow the exception. Runs on the Raft thread.
+ *
+ * <p>Each write starts a flush, and the writes that arrive during a flush share the next one. A slow disk is flushed in the
+ * background, so that the Raft thread keeps replicating and applying entries.
  */
 final class LogFlusher {
     private static final Logger LOG = LoggerFactory.getLogger(LogFlusher.class);
@@ -26,56 +34,190 @@ final class LogFlusher {
     /** After a larger write, Linux keeps one large page, all of which each later entry would make dirty. */
     private static final int PAGE_BYTES = 4 << 10;
 
+    /** Faster flushes stay on the Raft thread, because two more wake-ups would cost more than they save. */
+    private static final long SLOW_FLUSH_NANOS = Duration.ofMillis(2).toNanos();
+
+    /** The limit for a disk that is slow only at times. It is higher, because a busy host lengthens most measured times. */
+    private static final long SLOW_AVERAGE_NANOS = Duration.ofMillis(10).toNanos();
+
+    /** With this many waiting tasks, the Raft thread waits for the disk, and so stops reading requests. */
+    private static final int MAX_WAITERS = 4096;
+
+    private record Waiter(long index, Runnable task) {}
+
     private final Field segmentWriter = CachingRaftLog.field(SegmentedJournalWriter.class, "currentWriter");
     private final Field channel = CachingRaftLog.field(segmentWriter.getType(), "channel");
     private final ByteBuffer zeros = ByteBuffer.allocate(PAGE_BYTES);
     private final SegmentedJournal<?> journal;
-    private final FlushedIndexFile flushedIndex;
+    private final FlushedIndexFile indexFile;
     private final ProcessHalter halt;
+    private final LogDisk disk;
+    private final Executor raftThread;
+    private final RecentDurations durations = new RecentDurations();
+    private List<Waiter> waiters = new ArrayList<>();
 
-    /** Whether there are unflushed writes. Initially true, because Atomix may have just created its files. */
-    private boolean written = true;
+    /** The number of changes to the log. It starts at 1, because Atomix may have just created its files. */
+    private long changes = 1;
+
+    private long flushedChanges;
+    private long flushedIndex;
+
+    /** The index up to which the waiters have run. It is never above {@link #flushedIndex}. */
+    private long releasedIndex;
+
+    /** Whether a flush is scheduled or running in the background. */
+    private boolean busy;
+
+    /** A moving average, which follows a single very slow flush at once. */
+    private long averageNanos;
 
     private @Nullable FileChannel segment;
     private long flushedEnd;
     private long filledEnd;
 
-    LogFlusher(SegmentedJournal<?> journal, FlushedIndexFile flushedIndex, ProcessHalter halt)
+    LogFlusher(
+            SegmentedJournal<?> journal,
+            FlushedIndexFile indexFile,
+            ProcessHalter halt,
+            LogDisk disk,
+            Executor raftThread)
             throws NoSuchFieldException {
         this.journal = journal;
-        this.flushedIndex = flushedIndex;
+        this.indexFile = indexFile;
         this.halt = halt;
+        this.disk = disk;
+        this.raftThread = raftThread;
+    }
+
+    /** Returns the index of the last entry that is on disk. */
+    long flushedIndex() {
+        return flushedIndex;
+    }
+
+    RecentDurations durations() {
+        return durations;
+    }
+
+    LogDisk disk() {
+        return disk;
     }
 
     /** Notes a write. A new segment is flushed at once, so that only its first entry can reach the disk without its header. */
     void written() {
-        written = true;
+        changes++;
         if (currentChannel() != segment) {
             flush();
+        } else {
+            schedule();
         }
     }
 
-    /** Flushes the log to disk. Does nothing if there were no writes since the last flush. */
+    /** Notes that the entries after {@code index} were removed or replaced, so that no earlier flush counts for their successors. */
+    void truncated(long index) {
+        changes++;
+        releasedIndex = Math.min(releasedIndex, index);
+        waiters.replaceAll(waiter -> new Waiter(Math.min(waiter.index(), index), waiter.task()));
+        flush();
+    }
+
+    /** Runs the task when the present entries up to {@code index} are on disk, or a new leader has removed them. */
+    void whenFlushed(long index, Runnable task) {
+        long present = Math.min(index, journal.writer().getLastIndex());
+        if (present <= releasedIndex) {
+            task.run();
+        } else {
+            waiters.add(new Waiter(present, task));
+            if (waiters.size() >= MAX_WAITERS) {
+                flush();
+            }
+        }
+    }
+
+    /** Waits until the whole log is on disk. */
     void flush() {
-        if (!written || !currentChannel().isOpen()) {
+        if (needsFlush()) {
+            try {
+                flushed(changes, journal.writer().getLastIndex(), disk.flush(prepareSegment()));
+            } catch (IOException failure) {
+                throw stop(failure);
+            }
+            raftThread.execute(this::release); // The caller may be in the middle of a change.
+        }
+    }
+
+    private boolean needsFlush() {
+        return flushedChanges < changes && currentChannel().isOpen();
+    }
+
+    /** Queues the flush behind the task in which a leader sends the new entries, so that all members flush at the same time. */
+    private void schedule() {
+        if (!busy && needsFlush()) {
+            busy = true;
+            raftThread.execute(() -> raftThread.execute(this::start));
+        }
+    }
+
+    private void start() {
+        boolean slow = durations.min() >= SLOW_FLUSH_NANOS || averageNanos >= SLOW_AVERAGE_NANOS;
+        if (!slow || !needsFlush()) {
+            flush();
+            busy = false;
             return;
         }
+        long covered = changes;
+        long index = journal.writer().getLastIndex();
         try {
-            flushSegment();
-            flushedIndex.set(journal.writer().getLastIndex());
-            written = false;
-        } catch (IOException | StorageException failure) {
-            LOG.error("Disk failure: the log in {} cannot be written; this node stops", journal.directory(), failure);
-            halt.halt("the log cannot be written: " + failure);
-            throw new StorageException(failure);
+            disk.flushInBackground(prepareSegment())
+                    .whenComplete((nanos, failure) -> raftThread.execute(() -> finish(covered, index, nanos, failure)));
+        } catch (IOException failure) {
+            throw stop(failure);
         }
+    }
+
+    private void finish(long covered, long index, Long nanos, @Nullable Throwable failure) {
+        if (failure == null) {
+            flushed(covered, index, nanos);
+        } else if (!(failure instanceof ClosedChannelException)) { // A segment may be deleted meanwhile.
+            throw stop(failure);
+        }
+        busy = false;
+        schedule();
+        release();
+    }
+
+    private void flushed(long covered, long index, long nanos) {
+        durations.add(nanos);
+        averageNanos += (nanos - averageNanos) / RecentDurations.SAMPLES;
+        // If a later flush has finished first, the index may belong to a truncated entry.
+        if (covered > flushedChanges) {
+            try {
+                indexFile.set(index);
+            } catch (IOException failure) {
+                throw stop(failure);
+            }
+            flushedChanges = covered;
+            flushedIndex = index;
+        }
+    }
+
+    private void release() {
+        releasedIndex = flushedIndex;
+        List<Waiter> earlier = waiters;
+        waiters = new ArrayList<>();
+        earlier.forEach(waiter -> whenFlushed(waiter.index(), waiter.task()));
+    }
+
+    private StorageException stop(Throwable failure) {
+        LOG.error("Disk failure: the log in {} cannot be written; this node stops", journal.directory(), failure);
+        halt.halt("the log cannot be written: " + failure);
+        return new StorageException(failure);
     }
 
     /**
-     * Flushes the data of the current segment, and keeps zeros written ahead of it. A segment is a sparse file, in which a write to
+     * Returns the current segment for a flush, and keeps zeros written ahead of its data. A segment is a sparse file, in which a write to
      * a new block also changes metadata, and costs a second write to the disk.
      */
-    private void flushSegment() throws IOException {
+    private FileChannel prepareSegment() throws IOException {
         FileChannel current = currentChannel();
         long end = current.position();
         if (current != segment) {
@@ -91,8 +233,8 @@ final class LogFlusher {
                         current.write(zeros.clear().limit((int) Math.min(PAGE_BYTES, limit - filledEnd)), filledEnd);
             }
         }
-        current.force(false);
         flushedEnd = end;
+        return current;
     }
 
     /** Returns the file of the newest segment, whose position is the end of the last entry. */

@@ -44,6 +44,7 @@ final class LogTruncator {
             long formerEnd = file.position();
             journal.writer().truncate(index);
             erase(file, file.position(), formerEnd); // Atomix erases only as much as its buffer holds.
+            flusher.truncated(index);
         } catch (IOException failure) {
             throw new StorageException(failure);
         }
@@ -56,8 +57,7 @@ final class LogTruncator {
             LogReplacementFile.write(directory.path(), journal.maxSegmentSize(), index, entry);
             segments.restartAt(index);
             journal.writer().append(entry);
-            flusher.written();
-            flusher.flush();
+            flusher.truncated(index - 1);
             LogReplacementFile.delete(directory.path());
         } catch (IOException failure) {
             throw new StorageException(failure);

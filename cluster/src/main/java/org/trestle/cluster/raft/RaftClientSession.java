@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,6 +80,7 @@ final class RaftClientSession {
     private static final class Batch {
         final byte[] bytes;
         final CommitCallback callback;
+        final long submittedAt;
         long sequence;
         long index;
         byte @Nullable [] results;
@@ -86,7 +88,8 @@ final class RaftClientSession {
         /** Whether an earlier session may have committed it. The current one must still see its sequence number. */
         boolean renumbered;
 
-        Batch(byte[] bytes, CommitCallback callback) {
+        Batch(byte[] bytes, CommitCallback callback, long submittedAt) {
+            this.submittedAt = submittedAt;
             this.bytes = bytes;
             this.callback = callback;
         }
@@ -123,9 +126,9 @@ final class RaftClientSession {
         closed = true;
     }
 
-    /** Returns the number of batches whose outcome has not been reported. */
-    int outstanding() {
-        return outstanding.size();
+    /** Returns when the oldest batch without an outcome was submitted, if there is one. */
+    OptionalLong oldestSubmittedAt() {
+        return outstanding.isEmpty() ? OptionalLong.empty() : OptionalLong.of(outstanding.element().submittedAt);
     }
 
     /** Returns whether this node knows a leader to which it could send a batch. */
@@ -134,7 +137,7 @@ final class RaftClientSession {
     }
 
     void submit(byte[] bytes, CommitCallback whenCommitted) {
-        Batch batch = new Batch(bytes, whenCommitted);
+        Batch batch = new Batch(bytes, whenCommitted, timers.nanos());
         batch.sequence = ++sequence;
         outstanding.add(batch);
         RaftMember leader = raft.getLeader();

@@ -1,6 +1,7 @@
 package org.trestle.cluster.raft;
 
 import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.storage.RaftStorage;
@@ -23,7 +24,7 @@ import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Opens Atomix on a verified directory. The log uses plain files, which are flushed before any entry counts as
+ * Opens Atomix on a verified directory. The log uses plain files, which a quorum flushes before an entry counts as
  * committed.
  */
 final class RaftContextFactory {
@@ -41,6 +42,16 @@ final class RaftContextFactory {
             executor.setAccessible(true);
             ((ScheduledThreadPoolExecutor) executor.get(thread)).setRemoveOnCancelPolicy(true);
         }
+    }
+
+    /**
+     * A leader counts its own log towards the quorum. {@link AppendSender} has normally waited for that flush, but a leader without
+     * other voters has not. A follower need not wait, except that it must not store a configuration without its entry.
+     */
+    private static boolean needsFlushToCommit(RaftContext raft, long index) {
+        return index > CachingRaftLog.flusherOf(raft).flushedIndex()
+                && (raft.getRole() != RaftServer.Role.FOLLOWER
+                        || raft.getCluster().getConfiguration().index() > raft.getCommitIndex());
     }
 
     static RaftContext context(
@@ -83,8 +94,7 @@ final class RaftContextFactory {
 
                         @Override
                         public long setCommitIndex(long index) {
-                            if (index > getCommitIndex()) {
-                                // Flush first, because a leader counts its own log towards the quorum.
+                            if (index > getCommitIndex() && needsFlushToCommit(this, index)) {
                                 getLogWriter().flush();
                             }
                             long before = super.setCommitIndex(index);
@@ -105,7 +115,7 @@ final class RaftContextFactory {
             CachingRaftLog.set(
                     context,
                     settings.directory(),
-                    options.halt(),
+                    options,
                     new SnapshotPolicy(path.toFile(), options.segmentBytes(), type.machine()::allowsSnapshot));
             context.getLogWriter().flush(); // New files must be on disk before a term is stored in them.
             ApplyThrottle.set(context, sessions, onEntry);

@@ -65,20 +65,7 @@ final class RaftMessageDispatcher {
     RaftMessageDispatcher(RaftContext raft, Dependencies dependencies) {
         this.raft = raft;
         this.dependencies = dependencies;
-        this.groupCommit =
-                new GroupCommit(raft.getThreadContext(), dependencies.timers()::nanos, this::flushAfterSending);
-    }
-
-    /**
-     * Flushes the leader's log while the followers flush theirs, so that a commit waits for one disk instead of two in
-     * sequence. The task is queued behind those in which Atomix sends the new entries.
-     */
-    private void flushAfterSending() {
-        raft.getThreadContext().execute(() -> {
-            if (raft.getRole() == RaftServer.Role.LEADER) {
-                raft.getLogWriter().flush();
-            }
-        });
+        this.groupCommit = new GroupCommit(raft.getThreadContext(), dependencies.timers()::nanos);
     }
 
     /**

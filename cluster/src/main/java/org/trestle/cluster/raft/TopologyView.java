@@ -9,7 +9,7 @@ import org.trestle.cluster.log.MemberTopology.LeaderRank;
 
 /** The current {@link MemberTopology} in Atomix's terms. It is flat until the node sets it. Thread-safe. */
 final class TopologyView {
-    /** Below this round-trip time, batching saves more than pipelining would. */
+    /** Below this round-trip time, a member counts as close. */
     private static final Duration DISTANT = Duration.ofMillis(4);
 
     private volatile MemberTopology topology = MemberTopology.FLAT;
@@ -35,6 +35,11 @@ final class TopologyView {
             longest = Math.max(longest, distance(voter.getMember().memberId()));
         }
         return longest;
+    }
+
+    /** Returns whether several requests may be in flight over this distance. Only an upgrade in progress prevents that. */
+    boolean allowsPipelining(long distanceNanos) {
+        return distanceNanos > 0 || topology.sharesFlushes();
     }
 
     boolean mayDiscard(long index) {

@@ -62,7 +62,7 @@ final class LoopbackCluster implements AutoCloseable {
     private volatile Duration clockOffset = Duration.ZERO;
 
     LoopbackCluster() {
-        this(new AtomixLogFactory());
+        this(new AtomixLogFactory(new SimpleMeterRegistry()));
     }
 
     LoopbackCluster(ReplicatedLogFactory engine) {

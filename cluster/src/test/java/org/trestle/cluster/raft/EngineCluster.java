@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
@@ -88,6 +89,11 @@ final class EngineCluster {
     /** Applies to the nodes that start afterwards. */
     MemberTopology topology = MemberTopology.FLAT;
 
+    /** Returns the duration of a node's next flush. */
+    Function<Node, Duration> flushTime = node -> Duration.ZERO;
+
+    private final Map<Node, SimDisk> disks = new HashMap<>();
+
     EngineCluster(Path root, LogTuning tuning, long seed) {
         this.root = root;
         this.tuning = tuning;
@@ -107,6 +113,8 @@ final class EngineCluster {
         node.transport = transport;
         nodes.values().forEach(each -> each.transport.addresses(addressBook));
         SimWorld.process = process;
+        SimDisk disk = new SimDisk(process, () -> flushTime.apply(node));
+        disks.put(node, disk);
         AtomixLogFactory engine = new AtomixLogFactory(new AtomixLogFactory.Options(
                 (int) (SEGMENT * sizeFactor),
                 (int) (ENTRY * sizeFactor),
@@ -114,7 +122,8 @@ final class EngineCluster {
                 why -> {
                     throw new AssertionError(node + " halted: " + why);
                 },
-                () -> Long.MAX_VALUE));
+                () -> Long.MAX_VALUE,
+                () -> disk));
         CompletionStage<ReplicatedLog> opened =
                 engine.open(node.id, directory(node), start, transport, ledger, tuning, process);
         node.log = (AtomixLog) await("the start of " + node, opened, Duration.ofSeconds(30));
@@ -148,6 +157,12 @@ final class EngineCluster {
         node.log().finish(closed);
         closed.join();
         node.log = null;
+    }
+
+    /** Ends the process, and loses the entries that it has not flushed. */
+    void cutPower(Node node) {
+        disks.get(node).loseUnflushedEntries();
+        kill(node);
     }
 
     List<Node> alive() {

@@ -26,8 +26,8 @@ import org.trestle.cluster.sim.SimNetwork.Fate;
 
 /**
  * One seeded simulation of a cluster of real engines. It repeatedly injects events while messages are lost, delayed and
- * duplicated. Whenever the faults end, every connected majority must serve soon. With an even seed, the members are distant, so that
- * they pipeline their batches, and one is a witness. Must be loaded by
+ * duplicated. Whenever the faults end, every connected majority must serve soon. With an even seed, the members are distant, and
+ * one is a witness. With two seeds of three, the disks are slow. A killed node loses what it has not flushed. Must be loaded by
  * {@link SimulatedTime}.
  */
 public final class EngineSimulation {
@@ -47,7 +47,7 @@ public final class EngineSimulation {
     private final List<String> wrongResults = new ArrayList<>();
     private final Set<Node> falseAlarms = new HashSet<>();
     private final int size;
-    private final boolean distant;
+
     private int words;
     private int newest;
 
@@ -65,8 +65,13 @@ public final class EngineSimulation {
         cluster.onDivergence = falseAlarms::add;
         rest = new Random(seed * 17);
         size = any(2, 3, 3, 3, 5);
-        distant = seed % 2 == 0;
-        if (distant) {
+        if (seed % 3 != 0) {
+            // Two flushes and a round trip must fit into the timeout of a request.
+            int longestMicros = (int) Math.min(30_000, tuning.request().toNanos() / 5_000);
+            cluster.flushTime = node ->
+                    Duration.ofNanos(1_000L * (longestMicros / 4 + SimWorld.random.nextInt(longestMicros * 3 / 4)));
+        }
+        if (seed % 2 == 0) {
             cluster.network.latency(Duration.ofMillis(4), Duration.ofMillis(6));
             cluster.topology = new MemberTopology() {
                 @Override
@@ -151,7 +156,7 @@ public final class EngineSimulation {
 
     /** Leaves several batches of each node in flight. */
     private void stream() {
-        for (int i = distant ? random.nextInt(12) : 0; i > 0; i--) {
+        for (int i = random.nextInt(24); i > 0; i--) {
             cluster.alive().forEach(this::submit);
             cluster.timers.advance(Duration.ofMillis(2));
         }
@@ -215,7 +220,7 @@ public final class EngineSimulation {
             case 0 -> restartAll();
             case 1 -> {
                 note("killed " + one);
-                cluster.kill(one);
+                cluster.cutPower(one);
                 pass(2000);
                 if (spare <= 0 || random.nextBoolean()) {
                     note("restarted " + one);
@@ -257,7 +262,7 @@ public final class EngineSimulation {
     /** Kills all nodes and restarts at least a majority, in random order. */
     private void restartAll() {
         List<Node> order = new ArrayList<>(cluster.nodes.values());
-        cluster.alive().forEach(cluster::kill);
+        cluster.alive().forEach(cluster::cutPower);
         order.forEach(this::loseUnflushedHistory);
         java.util.Collections.shuffle(order, random);
         int back = random.nextBoolean() ? order.size() : order.size() / 2 + 1;
@@ -305,7 +310,7 @@ public final class EngineSimulation {
                     .orElseThrow();
             pass(100);
             note("killed " + other);
-            cluster.kill(other);
+            cluster.cutPower(other);
         }
     }
 

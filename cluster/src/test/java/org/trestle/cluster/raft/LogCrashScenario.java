@@ -102,6 +102,22 @@ final class LogCrashScenario {
         }
     }
 
+    /** Submits commands without waiting for the earlier ones. A leading victim promises whatever it has committed. */
+    void commitAtIntervals(Node leader, int count, Duration interval) {
+        RaftContext raft = leader.log().context();
+        long expected = leader.ledger.tally.count() + count;
+        for (int i = 0; i < count; i++) {
+            cluster.timers.after(
+                    interval.multipliedBy(i),
+                    () -> leader.log().submit(command()).thenRun(() -> {
+                        if (leader.number == VICTIM) {
+                            acknowledge(raft.getTerm(), raft.getCommitIndex());
+                        }
+                    }));
+        }
+        until(() -> leader.ledger.tally.count() == expected && entry.index() >= raft.getCommitIndex());
+    }
+
     void until(BooleanSupplier condition) {
         assertTrue(cluster.timers.advanceUntil(condition, TIMEOUT), cluster::describe);
     }

@@ -132,6 +132,28 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
+    void appendingDuringAFlushOnAFollower(@TempDir Path directory) throws Exception {
+        form(directory, 1, 2, VICTIM);
+        checkOverlappingFlushes(node(1));
+    }
+
+    @Test
+    @Tag("slow")
+    void appendingDuringAFlushOnTheLeader(@TempDir Path directory) throws Exception {
+        form(directory, VICTIM, 1, 2);
+        checkOverlappingFlushes(scenario.victim());
+    }
+
+    private void checkOverlappingFlushes(Node leader) throws Exception {
+        cluster.flushTime = node -> Duration.ofMillis(node.number == VICTIM ? 40 : 20);
+        for (int i = 0; i < RecentDurations.SAMPLES; i++) {
+            await(leader.log().barrier());
+        }
+        scenario.check("create raft-3.log", () -> scenario.commitAtIntervals(leader, 6, Duration.ofMillis(25)));
+    }
+
+    @Test
     void truncating(@TempDir Path directory) throws Exception {
         form(directory, VICTIM, 1, 2);
         scenario.commit(scenario.victim(), 1);

@@ -4,9 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import jdk.jfr.Recording;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.RecordingMachine;
@@ -40,9 +42,38 @@ final class OnDiskTest {
         assertEquals(List.of(), halts);
     }
 
-    private LogCluster nodes() {
+    /** Reports its flushes as slow, so that they run in the background. */
+    private record SeeminglySlowDisk(LogDisk real) implements LogDisk {
+        private static final long NANOS = Duration.ofMillis(40).toNanos();
+
+        @Override
+        public long flush(FileChannel file) throws IOException {
+            real.flush(file);
+            return NANOS;
+        }
+
+        @Override
+        public CompletableFuture<Long> flushInBackground(FileChannel file) {
+            return real.flushInBackground(file).thenApply(nanos -> NANOS);
+        }
+
+        @Override
+        public List<Thread> threads() {
+            return real.threads();
+        }
+
+        @Override
+        public void close() {
+            real.close();
+        }
+    }
+
+    private LogCluster nodes(boolean slowDisks) {
         AtomixLogFactory.Options options =
-                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, null);
+                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, null, () -> {
+                    LogDisk disk = new SystemLogDisk(nanos -> {});
+                    return slowDisks ? new SeeminglySlowDisk(disk) : disk;
+                });
         return new LogCluster(
                 directory, () -> new AtomixLogFactory(options), () -> new RecordingMachine(10), LogCluster.TUNING);
     }
@@ -64,9 +95,9 @@ final class OnDiskTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 3})
-    void aMajorityIncludingTheLeaderFlushesEachCommand(int members) throws IOException {
-        try (LogCluster nodes = nodes().form(members)) {
+    @CsvSource({"1, false", "3, false", "1, true", "3, true"})
+    void aMajorityIncludingTheLeaderFlushesEachCommand(int members, boolean slowDisks) throws IOException {
+        try (LogCluster nodes = nodes(slowDisks).form(members)) {
             Node leader = nodes.leader();
             // With one follower away, the leader's own disk is needed for each entry.
             nodes.others(leader).stream().findFirst().ifPresent(Node::kill);
@@ -86,7 +117,7 @@ final class OnDiskTest {
 
     @Test
     void directoryEntriesOfNewSegmentsAndSnapshotsAreFlushed() throws IOException {
-        try (LogCluster nodes = nodes().form(1)) {
+        try (LogCluster nodes = nodes(false).form(1)) {
             Node lone = nodes.leader();
             LogCluster.submit(lone, "first-", 1);
             AtomixLog log = (AtomixLog) lone.log();

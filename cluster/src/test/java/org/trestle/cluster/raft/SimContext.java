@@ -22,6 +22,7 @@ public final class SimContext extends AbstractThreadContext {
     private final Queue<Runnable> due = new ArrayDeque<>();
     private boolean awake;
     private boolean closed;
+    private Duration blocked = Duration.ZERO;
 
     public SimContext(ThreadFactory unused) {}
 
@@ -42,7 +43,15 @@ public final class SimContext extends AbstractThreadContext {
             return;
         }
         run(next);
-        process.after(Duration.ZERO, this::work);
+        process.after(blocked, this::work);
+        blocked = Duration.ZERO;
+    }
+
+    /** Delays the later tasks of the running thread, as a blocking call does. */
+    static void blockFor(Duration time) {
+        if (current != null) {
+            current.blocked = current.blocked.plus(time);
+        }
     }
 
     private void run(Runnable task) {

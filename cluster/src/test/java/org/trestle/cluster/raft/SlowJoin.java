@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.log.CatchUpMonitor;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.MemberTopology;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
 
@@ -27,6 +28,14 @@ public final class SlowJoin {
         EngineCluster cluster = new EngineCluster(directory, LogTuning.LAN, seed);
         // With large segments, no snapshot replaces the log.
         cluster.sizeFactor = 128;
+        // The simulated links have no limit of bandwidth, so they are slow only without pipelining, as during an
+        // upgrade.
+        cluster.topology = new MemberTopology() {
+            @Override
+            public boolean sharesFlushes() {
+                return false;
+            }
+        };
         try {
             cluster.form();
             Node writer = cluster.alive().get(0);

@@ -19,7 +19,7 @@ public record DiagnosticFinding(
         implements CheckResult.WithSubject {
     /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {
-        /** Findings about the host: its disk, clock, files and ports. */
+        /** Findings about the host: its disk, clock, files and ports. They are shown even if they are verified. */
         MACHINE,
         /** Findings about the addresses that the node has chosen. They are shown even if they are verified. */
         ADDRESS,

@@ -194,8 +194,9 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict, boole
             }
         }
         with(CheckOutcome.VERIFIED).stream()
-                .filter(check -> check.layer() == Layer.ADDRESS)
-                .forEach(check -> text.append("address: ").append(check.details()));
+                .filter(check -> check.layer() == Layer.MACHINE || check.layer() == Layer.ADDRESS)
+                .forEach(check -> text.append(check.layer() == Layer.MACHINE ? "machine: " : "address: ")
+                        .append(check.details()));
         return text.toString();
     }
 

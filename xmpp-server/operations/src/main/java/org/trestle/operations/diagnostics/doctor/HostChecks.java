@@ -2,16 +2,19 @@ package org.trestle.operations.diagnostics.doctor;
 
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.Subsystem;
 
-/** Checks the host: disk space and file descriptors. */
+/** Checks the host: disk space, file descriptors and flush times. */
 public final class HostChecks implements Subsystem {
 
     private final Supplier<HostResources> machine;
+    private final Supplier<List<DiagnosticFinding>> flushTimes;
 
-    public HostChecks(Supplier<HostResources> machine) {
+    public HostChecks(Supplier<HostResources> machine, Supplier<List<DiagnosticFinding>> flushTimes) {
         this.machine = machine;
+        this.flushTimes = flushTimes;
     }
 
     @Override
@@ -21,6 +24,7 @@ public final class HostChecks implements Subsystem {
 
     @Override
     public List<DiagnosticFinding> findings() {
-        return machine.get().findings();
+        return Stream.concat(machine.get().findings().stream(), flushTimes.get().stream())
+                .toList();
     }
 }

@@ -1,0 +1,231 @@
+package org.trestle.cluster.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.AppendResponse;
+import io.atomix.protocols.raft.storage.log.entry.InitializeEntry;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.MemberTopology;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
+import org.trestle.cluster.raft.EngineCluster.Node;
+
+/** Real engines with slow disks and the default timeouts. The first node leads at the start. Must be loaded by {@link SimulatedTime}. */
+public final class SlowDiskScenarios implements AutoCloseable {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final EngineCluster cluster;
+    private final List<String> acknowledged = new ArrayList<>();
+    private final int[] flushMillis;
+    private final long firstTerm;
+    private int words;
+
+    /** @param flushMillis the flush time of each node once the disks have slowed down */
+    public SlowDiskScenarios(Path directory, int[] flushMillis) {
+        SimWorld.begin(1);
+        this.flushMillis = flushMillis;
+        cluster = new EngineCluster(directory, LogTuning.LAN, 1);
+        cluster.network.latency(Duration.ofNanos(100_000), Duration.ofNanos(200_000));
+        cluster.start(1, Start.BOOTSTRAP);
+        for (int number = 2; number <= flushMillis.length; number++) {
+            cluster.await("a join", cluster.start(number, Start.JOIN).log().join(List.of(node(1).id)), TIMEOUT);
+        }
+        cluster.timers.advance(Duration.ofSeconds(1));
+        firstTerm = node(1).log().status().term();
+    }
+
+    /** A command waits for the rest of the running flush and for its own, which makes 1.5 flushes the optimum. */
+    public void aCommitWaitsForAtMostTwoFlushes() {
+        double flushes =
+                addedMillis(cluster.alive()) / Arrays.stream(flushMillis).max().orElseThrow();
+        System.out.printf("measured: flushes of %s ms add %.2f flush times%n", Arrays.toString(flushMillis), flushes);
+        assertTrue(flushes > 0.5 && flushes <= 2, flushes + " flush times");
+    }
+
+    public void aSlowFollowerDelaysNotEvenItsOwnCommands() {
+        double added = addedMillis(List.of(node(flushMillis.length)));
+        assertTrue(added < 0.5, added + " ms");
+        double others = medianMillis(List.of(node(1)), 300, 300);
+        assertTrue(others < 1, others + " ms");
+    }
+
+    public void theLeaderHandsOverOnce() {
+        slowDown();
+        load(9);
+        assertEquals(0, elections(), "the disk must stay slow for a while");
+        load(30);
+        assertEquals(1, elections());
+        assertEquals(0, flushMillis[leader().number - 1], "the flush time of the new leader");
+    }
+
+    public void theLeaderStays() {
+        slowDown();
+        load(25);
+        assertEquals(0, elections());
+    }
+
+    public void aShortDisturbanceOfAnIdleLeaderChangesNothing() {
+        slowDown();
+        load(3);
+        cluster.flushTime = node -> Duration.ZERO;
+        cluster.timers.advance(Duration.ofSeconds(30));
+        assertEquals(0, elections());
+    }
+
+    public void thePreferredSiteLeadsAgainOnlyWithAFastDisk() {
+        cluster.alive()
+                .forEach(node -> node.log().setTopology(new MemberTopology() {
+                    @Override
+                    public LeaderRank rank(NodeId member) {
+                        return LeaderRank.values()[(int) MemberIds.number(member) - 1];
+                    }
+                }));
+        theLeaderHandsOverOnce();
+        assertEquals(node(2), leader(), "the third node is a witness");
+        cluster.flushTime = node -> Duration.ZERO;
+        load(15);
+        assertEquals(node(1), leader());
+    }
+
+    /** Only the followers restart if they are a quorum, because the leader's log would hide an early acknowledgement. */
+    public void aPowerFailureLosesNothingAcknowledged() {
+        slowDown();
+        for (int round = 0; round < 4; round++) {
+            medianMillis(cluster.alive(), 300, 60);
+            int before = acknowledged.size();
+            while (acknowledged.size() < before + 10 + 3 * round) {
+                cluster.alive().forEach(this::submit);
+                cluster.timers.advance(Duration.ofMillis(2));
+            }
+            Node absent = round % 2 == 0 ? leader() : node(leader().number % flushMillis.length + 1);
+            List<Node> all = cluster.alive();
+            all.forEach(cluster::cutPower);
+            all.stream().filter(node -> node != absent).forEach(node -> cluster.start(node.number, Start.RESUME));
+            assertTrue(cluster.timers.advanceUntil(
+                    () -> cluster.alive().stream()
+                            .anyMatch(node -> node.log().status().leading()),
+                    TIMEOUT));
+            assertTrue(leader().ledger.tally.words().containsAll(acknowledged), "round " + round);
+            cluster.start(absent.number, Start.RESUME);
+        }
+    }
+
+    public void anEntryThatIsReplacedDuringItsFlushIsNotAcknowledged() {
+        slowDown();
+        load(1);
+        cluster.timers.advance(Duration.ofMillis(300));
+        RaftContext follower = node(3).log().context();
+        long last = follower.getLogWriter().getLastIndex();
+        CompletableFuture<AppendResponse> replaced = appendToThird(firstTerm, last);
+        cluster.timers.advance(Duration.ofMillis(2));
+        assertEquals(last + 1, follower.getLogWriter().getLastIndex());
+        CompletableFuture<AppendResponse> replacement = appendToThird(firstTerm + 1, last);
+
+        assertFalse(cluster.await("the first response", replaced, TIMEOUT).succeeded());
+        assertTrue(cluster.await("the second response", replacement, TIMEOUT).succeeded());
+        cluster.cutPower(node(3));
+        RaftContext restarted = cluster.start(3, Start.RESUME).log().context();
+        assertEquals(
+                firstTerm + 1, restarted.getLogWriter().getLastEntry().entry().term());
+    }
+
+    private CompletableFuture<AppendResponse> appendToThird(long term, long after) {
+        AppendRequest request = new AppendRequest(
+                term, node(1).id.value(), after, firstTerm, new ArrayList<>(List.of(new InitializeEntry(term, 1))), 0);
+        return node(1).transport
+                .request(node(3).id, RaftMessageSender.SUBJECT, RaftCodec.encode(request, 0, 0), TIMEOUT)
+                .thenApply(
+                        response -> (AppendResponse) RaftCodec.decode(response).message())
+                .toCompletableFuture();
+    }
+
+    /** The leader tells a distant follower early, which must then wait for its own flush. */
+    public void aDistantFollowerThatCompletesTheQuorumWaitsForItsDisk() {
+        node(1).log().setTopology(new MemberTopology() {
+            @Override
+            public Duration distance(NodeId member) {
+                return Duration.ofMillis(10);
+            }
+        });
+        cluster.kill(node(2));
+        double added = addedMillis(List.of(node(3)));
+        assertTrue(added >= flushMillis[2], added + " ms");
+    }
+
+    /** Each flush takes up to a tenth more or less, so that the nodes do not flush in step. */
+    private void slowDown() {
+        cluster.flushTime =
+                node -> Duration.ofNanos(flushMillis[node.number - 1] * (900_000L + SimWorld.random.nextInt(200_000)));
+    }
+
+    private double addedMillis(List<Node> senders) {
+        double before = medianMillis(senders, 300, 100);
+        slowDown();
+        for (int i = 0; i < RecentDurations.SAMPLES; i++) {
+            medianMillis(senders, 300, 3 * senders.size()); // The nodes measure the new times.
+        }
+        return medianMillis(senders, 300, 200) - before;
+    }
+
+    private void load(int seconds) {
+        long end = cluster.timers.nanos() + Duration.ofSeconds(seconds).toNanos();
+        while (cluster.timers.nanos() < end) {
+            medianMillis(cluster.alive(), 8, 2);
+        }
+    }
+
+    /** Submits commands at random times, all of which must succeed, and returns their median delay. */
+    private double medianMillis(List<Node> senders, int perSecond, int count) {
+        List<CompletableFuture<Long>> delays = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            long sent = cluster.timers.nanos();
+            delays.add(submit(senders.get(SimWorld.random.nextInt(senders.size())))
+                    .thenApply(done -> cluster.timers.nanos() - sent));
+            cluster.timers.advance(Duration.ofNanos((long) (SimWorld.random.nextDouble() * 2e9 / perSecond)));
+        }
+        return delays.stream()
+                        .mapToLong(delay -> cluster.await("a command", delay, TIMEOUT))
+                        .sorted()
+                        .toArray()[count / 2]
+                / 1e6;
+    }
+
+    private CompletableFuture<?> submit(Node node) {
+        String word = "w" + ++words;
+        return node.log()
+                .submit(word.getBytes(StandardCharsets.UTF_8))
+                .thenRun(() -> acknowledged.add(word))
+                .toCompletableFuture();
+    }
+
+    private Node node(int number) {
+        return cluster.nodes.get(number);
+    }
+
+    private Node leader() {
+        return cluster.alive().stream()
+                .filter(node -> node.log().status().leading())
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private long elections() {
+        return leader().log().status().term() - firstTerm;
+    }
+
+    @Override
+    public void close() {
+        cluster.alive().forEach(cluster::kill);
+    }
+}

@@ -1,0 +1,69 @@
+package org.trestle.cluster.raft;
+
+import java.lang.reflect.InvocationTargetException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.base.io.DurableFiles;
+
+/** Runs the {@link SlowDiskScenarios}. Time is simulated, so the delays do not depend on the machine. */
+final class SlowDiskTest {
+    private static final ClassLoader SIMULATED = new SimulatedTime();
+
+    @ParameterizedTest(name = "{0} with flushes of {1} ms")
+    @CsvSource({
+        "aCommitWaitsForAtMostTwoFlushes, 10 10 10",
+        "aCommitWaitsForAtMostTwoFlushes, 30 30 30",
+        "aSlowFollowerDelaysNotEvenItsOwnCommands, 0 0 30",
+        "theLeaderHandsOverOnce, 30 0 0",
+        "theLeaderStays, 30 30 30",
+        "aPowerFailureLosesNothingAcknowledged, 10 30 30",
+        "anEntryThatIsReplacedDuringItsFlushIsNotAcknowledged, 0 0 30",
+        "aDistantFollowerThatCompletesTheQuorumWaitsForItsDisk, 0 0 30"
+    })
+    void holds(String scenario, String flushMillis) throws Throwable {
+        Class<?> type = SIMULATED.loadClass(SlowDiskScenarios.class.getName());
+        int[] times = Arrays.stream(flushMillis.split(" "))
+                .mapToInt(Integer::parseInt)
+                .toArray();
+        Path directory = EngineSimulationTest.directory();
+        try (AutoCloseable disks = (AutoCloseable) type.getConstructors()[0].newInstance(directory, times)) {
+            type.getMethod(scenario).invoke(disks);
+        } catch (InvocationTargetException failed) {
+            throw failed.getCause();
+        } finally {
+            DurableFiles.deleteTree(directory);
+        }
+    }
+
+    @Tag("slow")
+    @ParameterizedTest(name = "{0} with flushes of {1} ms")
+    @CsvSource({
+        "aCommitWaitsForAtMostTwoFlushes, 30",
+        "aCommitWaitsForAtMostTwoFlushes, 1 1 1",
+        "aCommitWaitsForAtMostTwoFlushes, 3 3 3",
+        "aCommitWaitsForAtMostTwoFlushes, 100 100 100",
+        "aCommitWaitsForAtMostTwoFlushes, 0 30 30",
+        "aCommitWaitsForAtMostTwoFlushes, 30 0 0",
+        "aCommitWaitsForAtMostTwoFlushes, 30 30 30 30 30",
+        "aSlowFollowerDelaysNotEvenItsOwnCommands, 0 0 200",
+        "aSlowFollowerDelaysNotEvenItsOwnCommands, 0 0 0 30 30",
+        "theLeaderHandsOverOnce, 10 0 0",
+        "theLeaderHandsOverOnce, 400 0 0",
+        "theLeaderHandsOverOnce, 30 30 0 0 0",
+        "theLeaderStays, 30 30 0",
+        "theLeaderStays, 30 20 15",
+        "theLeaderStays, 4 0 0",
+        "theLeaderStays, 200 200 200",
+        "theLeaderStays, 400 400 400",
+        "aShortDisturbanceOfAnIdleLeaderChangesNothing, 30 0 0",
+        "thePreferredSiteLeadsAgainOnlyWithAFastDisk, 30 0 0",
+        "aPowerFailureLosesNothingAcknowledged, 30 0 30",
+        "aPowerFailureLosesNothingAcknowledged, 0 0 30"
+    })
+    void holdsWithOtherDisks(String scenario, String flushMillis) throws Throwable {
+        holds(scenario, flushMillis);
+    }
+}

@@ -1,0 +1,74 @@
+package org.trestle.operations.diagnostics.doctor;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.FlushTimes;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.query.ClusterQuery;
+
+/** Shows how long the nodes' disks take to flush the Raft log, and warns of a slow one. Thread-safe. */
+public final class FlushTimeCheck {
+    private static final String SUBJECT = "flush-times";
+    private static final long TIMEOUT_SECONDS = 1;
+
+    /** With such flushes on a majority, every message takes a tenth of a second longer. */
+    private static final Duration SLOW_FLUSH = Duration.ofMillis(50);
+
+    private final Cluster cluster;
+    private final ClusterQuery query;
+
+    public FlushTimeCheck(Cluster cluster) {
+        this.cluster = cluster;
+        query = new ClusterQuery(cluster);
+        query.register(SUBJECT, () -> {
+            FlushTimes own = cluster.flushTimes();
+            return own == null
+                    ? List.of()
+                    : List.of(List.of(own.median().toString(), own.longest().toString()));
+        });
+    }
+
+    /** Returns a finding for each node that answers, or only for this node if one hangs. Other checks report silent nodes. */
+    public List<DiagnosticFinding> ofAllNodes() {
+        return query.query(SUBJECT)
+                .thenApply(FlushTimeCheck::findings)
+                .toCompletableFuture()
+                .completeOnTimeout(ofThisNode(cluster), TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
+    }
+
+    public static List<DiagnosticFinding> ofThisNode(Cluster cluster) {
+        FlushTimes own = cluster.flushTimes();
+        return own == null ? List.of() : List.of(finding("this node", own));
+    }
+
+    static List<DiagnosticFinding> findings(ClusterQuery.Replies replies) {
+        List<DiagnosticFinding> findings = new ArrayList<>();
+        replies.rows()
+                .forEach((node, rows) -> rows.forEach(row -> findings.add(
+                        finding(node, new FlushTimes(Duration.parse(row.get(0)), Duration.parse(row.get(1)))))));
+        return findings;
+    }
+
+    private static DiagnosticFinding finding(String node, FlushTimes times) {
+        String measured = String.format(
+                Locale.ROOT,
+                "%s flushes its log in %.1f ms (recently at most %.1f ms)",
+                node,
+                times.median().toNanos() / 1e6,
+                times.longest().toNanos() / 1e6);
+        return times.median().compareTo(SLOW_FLUSH) < 0
+                ? DiagnosticFinding.verified(Layer.MACHINE, Set.of(), measured)
+                : new DiagnosticFinding(
+                        Layer.MACHINE,
+                        Set.of(),
+                        "a disk is slow: " + measured,
+                        "give its data directory a disk that flushes within 10 ms; logins and messages wait for a majority of the disks");
+    }
+}
