@@ -100,6 +100,16 @@ public interface Cluster {
         return serving();
     }
 
+    /** Like {@link #hasValidLease}, but also tells whether an expired lease may still be renewed. */
+    default LeaseState leaseState() {
+        return hasValidLease() ? LeaseState.VALID : LeaseState.ENDED;
+    }
+
+    /** Completes on any thread when the lease is no longer {@linkplain LeaseState#IN_DOUBT in doubt}. */
+    default CompletionStage<Void> awaitLeaseDecision() {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /**
      * Sets whether this node takes its sessions back when it recovers from fencing, which is the default. Otherwise its
      * standby gets them. A node that is about to stop must not take them back, because they would end with it.

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
@@ -26,7 +27,9 @@ import org.trestle.cluster.transport.PeerTransport;
  *
  * <p>A node serves while it has heard from a quorum within the lease and its announced epoch has not ended. The leader
  * declares a member lost after it has been silent for lease plus margin, or immediately if its process has exited or
- * shut down. All decisions are made on the control executor. Listeners and waiting callers are notified on a second
+ * shut down. A lease that has expired in a pause can be {@linkplain ExpiredLeaseRenewer renewed}.
+ *
+ * <p>All decisions are made on the control executor. Listeners and waiting callers are notified on a second
  * executor, so their work cannot delay a decision. Queries are thread-safe.
  */
 public final class Liveness implements AutoCloseable {
@@ -59,6 +62,8 @@ public final class Liveness implements AutoCloseable {
     private final ApplyWaitQueue waiting;
     private final SlowMemberTracker slowMembers;
     private final LostMemberDetector lostMembers;
+    private final ExpiredLeaseRenewer renewer;
+    private final List<CompletableFuture<Void>> awaitingDecision = new ArrayList<>();
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
     private final AtomicBoolean reportScheduled = new AtomicBoolean();
     private final AtomicLong applied = new AtomicLong();
@@ -120,6 +125,7 @@ public final class Liveness implements AutoCloseable {
         slowMembers = new SlowMemberTracker(timers, lease, pings::applied);
         position = new AppliedIndexReporter(transport, members, pings, applied::get, loop, this::onIndexReported);
         lostMembers = new LostMemberDetector(transport, members, pings, announcer, lease, loop);
+        renewer = new ExpiredLeaseRenewer(transport, log, members, lostMembers, lease, loop);
         applied.set(log.status().appliedIndex());
         lastQuorum = timers.nanos();
         pingInterval = lease.ping();
@@ -179,7 +185,7 @@ public final class Liveness implements AutoCloseable {
      * node that is not serving checks more often.
      */
     private long pause(long now) {
-        long pause = serving ? pingInterval.toNanos() : lease.lease().toNanos() / CHECKS_PER_LEASE;
+        long pause = serving() ? pingInterval.toNanos() : lease.lease().toNanos() / CHECKS_PER_LEASE;
         long[] remaining = {round - now, lastQuorum + lease.lease().toNanos() - now, lostMembers.nextDeadline() - now};
         for (long left : remaining) {
             pause = left > 0 ? Math.min(pause, left) : pause;
@@ -208,7 +214,7 @@ public final class Liveness implements AutoCloseable {
      * wakes a thread.
      */
     private void onPingResponse() {
-        if (!serving || !waiting.isEmpty()) {
+        if (!serving() || !waiting.isEmpty()) {
             loop.execute(this::reevaluate);
         }
     }
@@ -251,34 +257,34 @@ public final class Liveness implements AutoCloseable {
         if (isOnlyMember(status)) {
             lastQuorum = now; // A sole member always has quorum, and no other node could declare it lost.
         }
-        // A whole lease has passed without quorum contact, because the process was paused or quorum was lost. The
-        // leader may have declared this node lost in a log entry that has not arrived yet, so this node must start a
-        // new epoch before it serves again.
-        if (now - lastQuorum >= lease.lease().toNanos()) {
-            if (ownEpoch != NONE) {
-                boolean paused = lastEvaluated != 0
-                        && now - lastEvaluated > lease.lease().toNanos() / 2;
-                fence = new Fence(
-                        ownEpoch,
-                        paused ? NodeDownReason.STOOD_STILL : NodeDownReason.CUT_OFF,
-                        Duration.ofNanos(now - lastQuorum));
-            }
-            ownEpoch = NONE;
-            gaps++;
+        if (isPaused(now) && now - lastEvaluated > lease.lease().toNanos() / PAUSE_LEASE_DIVISOR) {
+            lastPaused = now;
+            renewer.recordPause(lastEvaluated, now);
+        }
+        lastEvaluated = now;
+        if (now - lastQuorum < lease.lease().toNanos()) {
+            renewer.recordLease(status, lastQuorum);
+        } else {
             // The time during which this node was paused or had no quorum must not count as silence of the other
             // members.
             lostMembers.stopLeading();
+            if (serving && hasEpoch() && renewer.mayWait(status, lastQuorum, now)) {
+                long epoch = ownEpoch;
+                renewer.attempt(status, epoch, () -> renew(epoch, now));
+                return;
+            }
+            // The leader may have declared this node lost in a log entry that has not arrived yet, so this node must
+            // start a new epoch before it serves again.
+            endEpoch(
+                    renewer.wasMostlyPaused() ? NodeDownReason.STOOD_STILL : NodeDownReason.CUT_OFF,
+                    Duration.ofNanos(now - lastQuorum));
             serve(false);
         }
-        if (isPaused(now)) {
-            lastPaused = now;
-        }
-        lastEvaluated = now;
         // Keep the latest known time of quorum contact. Just after this node becomes leader, the log's status reports 0
         // (no contact), and the time from before the election must remain in effect.
         heardQuorum |= status.lastQuorumContact() != 0;
         lastQuorum = Math.max(lastQuorum, status.lastQuorumContact());
-        boolean running = ownEpoch != NONE && !members.ended(transport.self(), ownEpoch);
+        boolean running = hasEpoch();
         boolean quorum =
                 !withdrawn && heardQuorum && now - lastQuorum < lease.lease().toNanos() && (running || votes(status));
         if (quorum && !running) {
@@ -286,6 +292,39 @@ public final class Liveness implements AutoCloseable {
         }
         serve(quorum && running);
         lostMembers.check(quorum && status.leading(), now);
+        reportLeaseDecision();
+    }
+
+    private boolean hasEpoch() {
+        long epoch = ownEpoch;
+        return epoch != NONE && !members.ended(transport.self(), epoch);
+    }
+
+    private void endEpoch(NodeDownReason reason, Duration silence) {
+        if (ownEpoch != NONE) {
+            fence = new Fence(ownEpoch, reason, silence);
+        }
+        ownEpoch = NONE;
+        gaps++;
+    }
+
+    private void renew(long epoch, long sinceNanos) {
+        if (ownEpoch == epoch && hasEpoch() && timers.nanos() - sinceNanos < lease.lease().toNanos()) {
+            LOG.warn(
+                    "this process was paused, and had no quorum for {} ms; it keeps its streams, because it was not"
+                            + " declared lost",
+                    (timers.nanos() - lastQuorum) / 1_000_000);
+            lastQuorum = Math.max(lastQuorum, sinceNanos);
+        }
+        reevaluate();
+    }
+
+    private void reportLeaseDecision() {
+        if (!awaitingDecision.isEmpty()) {
+            List<CompletableFuture<Void>> decided = List.copyOf(awaitingDecision);
+            awaitingDecision.clear();
+            notifier.execute(() -> decided.forEach(each -> each.complete(null)));
+        }
     }
 
     /**
@@ -299,9 +338,7 @@ public final class Liveness implements AutoCloseable {
         } else if (on != withdrawn) {
             withdrawn = on;
             if (on) {
-                fence = ownEpoch == NONE ? fence : new Fence(ownEpoch, NodeDownReason.DISK_STALLED, Duration.ZERO);
-                ownEpoch = NONE;
-                gaps++;
+                endEpoch(NodeDownReason.DISK_STALLED, Duration.ZERO);
             }
             reevaluate();
         }
@@ -439,9 +476,31 @@ public final class Liveness implements AutoCloseable {
         return serving && timers.nanos() - lastQuorum < lease.lease().toNanos();
     }
 
-    /** Returns this node's current epoch, which its bus frames carry, or 0 before the first announcement. */
+    public LeaseState leaseState() {
+        return serving() ? LeaseState.VALID : serving && hasEpoch() ? LeaseState.IN_DOUBT : LeaseState.ENDED;
+    }
+
+    public boolean isLeaseInDoubt() {
+        return leaseState() == LeaseState.IN_DOUBT;
+    }
+
+    /** Completes on the notifier when the lease is valid, or after the listeners have learned that this node is fenced. */
+    public CompletionStage<Void> awaitLeaseDecision() {
+        CompletableFuture<Void> decided = new CompletableFuture<>();
+        loop.execute(() -> {
+            awaitingDecision.add(decided);
+            if (closed) {
+                reportLeaseDecision();
+            } else if (awaitingDecision.size() == 1) {
+                evaluate();
+            }
+        });
+        return decided;
+    }
+
+    /** Returns this node's current epoch, which its bus frames carry, or 0 if its lease has ended. */
     public long epoch() {
-        return ownEpoch;
+        return leaseState() == LeaseState.ENDED ? NONE : ownEpoch;
     }
 
     /** Returns the index that a member is known to have applied. */
@@ -533,6 +592,7 @@ public final class Liveness implements AutoCloseable {
                 tick.cancel();
             }
             serve(false);
+            reportLeaseDecision();
             if (ownEpoch != NONE) {
                 pings.leave(ownEpoch);
             }

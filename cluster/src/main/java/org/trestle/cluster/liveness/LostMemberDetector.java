@@ -26,6 +26,9 @@ final class LostMemberDetector {
     private final Executor loop;
     private final Map<NodeId, Epoch> epochs = new HashMap<>();
     private final Map<NodeId, Long> declaring = new HashMap<>();
+    /** The last epoch of each member that this node has tried to end. The command can outlast its leadership. */
+    private final Map<NodeId, Long> declared = new HashMap<>();
+
     private long leadingSince;
     private boolean leading;
     /** The earliest time at which a silent member must be declared lost. */
@@ -50,6 +53,11 @@ final class LostMemberDetector {
         this.announcer = announcer;
         this.lease = lease;
         this.loop = loop;
+    }
+
+    /** Returns whether this node has ever submitted the command that ends this epoch of the member. */
+    boolean hasDeclared(NodeId member, long epoch) {
+        return declared.getOrDefault(member, Liveness.NONE) >= epoch;
     }
 
     /** Returns the time by which {@link #check} must run again. */
@@ -109,6 +117,8 @@ final class LostMemberDetector {
             return;
         }
         declaring.put(member, epoch);
+        declared.keySet().retainAll(members.members());
+        declared.put(member, epoch);
         LOG.warn(
                 "node={} is lost: {}",
                 member,

@@ -17,6 +17,16 @@ public interface MemberEpochView {
         return false;
     }
 
+    /** Returns whether all members answer the requests that tell a pause or a broken link from the loss of a node. */
+    default boolean detectsPartialFailures() {
+        return true;
+    }
+
+    /** Returns whether the member has an epoch that has not ended. */
+    default boolean isUp(NodeId node) {
+        return !ended(node, epoch(node));
+    }
+
     /** Returns whether no client is connected to any node. */
     default boolean isIdle() {
         return false;

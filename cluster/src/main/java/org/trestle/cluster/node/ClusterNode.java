@@ -32,6 +32,7 @@ import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.FlushTimes;
 import org.trestle.cluster.api.HistoryFork;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.MachineRecovery;
 import org.trestle.cluster.api.Membership;
@@ -363,6 +364,16 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     @Override
     public boolean hasValidLease() {
         return host.hasValidLease();
+    }
+
+    @Override
+    public LeaseState leaseState() {
+        return host.leaseState();
+    }
+
+    @Override
+    public CompletionStage<Void> awaitLeaseDecision() {
+        return host.awaitLeaseDecision();
     }
 
     @Override

@@ -149,9 +149,9 @@ final class LocalClusterMember {
         leaders = new LeaderTracker(
                 components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);
         bus = new PeerTransportNodeBus(
-                transport,
+                new SuspendableTransport(transport, liveness::isLeaseInDoubt),
                 members,
-                () -> liveness.serving() ? liveness.epoch() : 0,
+                liveness::epoch,
                 components.state()::appliedIndex,
                 components.timers(),
                 components.metrics());

@@ -31,6 +31,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
@@ -180,6 +181,16 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
     public boolean hasValidLease() {
         LocalClusterMember now = currentMember;
         return now != null && now.liveness().serving();
+    }
+
+    LeaseState leaseState() {
+        LocalClusterMember now = currentMember;
+        return now == null ? LeaseState.ENDED : now.liveness().leaseState();
+    }
+
+    CompletionStage<Void> awaitLeaseDecision() {
+        LocalClusterMember now = currentMember;
+        return now == null ? CompletableFuture.completedFuture(null) : now.liveness().awaitLeaseDecision();
     }
 
     boolean isWithdrawn() {

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.sim.TestCluster;
 import org.trestle.cluster.sim.TestNode;
+import org.trestle.cluster.transport.SuspendableTransport;
 
 /** A simulated cluster in which every process runs failure detection and the bus. */
 final class LivenessCluster {
@@ -77,9 +78,9 @@ final class LivenessCluster {
         List<Boolean> serving = new ArrayList<>();
         liveness.onServing(serving::add);
         PeerTransportNodeBus bus = new PeerTransportNodeBus(
-                node.transport(),
+                new SuspendableTransport(node.transport(), liveness::isLeaseInDoubt),
                 view,
-                () -> liveness.serving() ? liveness.epoch() : 0,
+                liveness::epoch,
                 node.state()::appliedIndex,
                 node.process(),
                 new SimpleMeterRegistry());

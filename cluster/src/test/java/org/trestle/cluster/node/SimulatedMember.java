@@ -20,6 +20,7 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
@@ -150,9 +151,9 @@ public final class SimulatedMember implements Cluster {
         diskStalls =
                 new DiskStallHandler(transport.control(), log, liveness, environment.timers, on -> raftSuspended = on);
         bus = new PeerTransportNodeBus(
-                transport,
+                new SuspendableTransport(transport, liveness::isLeaseInDoubt),
                 members,
-                () -> liveness.serving() ? liveness.epoch() : 0,
+                liveness::epoch,
                 state::appliedIndex,
                 environment.timers,
                 environment.metrics);
@@ -330,6 +331,16 @@ public final class SimulatedMember implements Cluster {
     @Override
     public boolean hasValidLease() {
         return liveness.serving();
+    }
+
+    @Override
+    public LeaseState leaseState() {
+        return liveness.leaseState();
+    }
+
+    @Override
+    public CompletionStage<Void> awaitLeaseDecision() {
+        return liveness.awaitLeaseDecision();
     }
 
     @Override

@@ -378,7 +378,7 @@ final class RoutingAndSessionWiring {
             unbinds.tick();
             router.tick();
             guests.tick();
-            if (cluster.serving()) {
+            if (cluster.serving() && cluster.hasValidLease()) {
                 connectors.tick();
                 leaseMonitor.tick();
             }

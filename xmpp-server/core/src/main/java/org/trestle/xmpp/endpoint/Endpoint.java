@@ -412,6 +412,11 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         return willResend();
     }
 
+    @Override
+    public final @Nullable CompletionStage<?> inputObstacle() {
+        return context.replication().pendingLeaseDecision();
+    }
+
     /** Records a sender's sequence number, for duplicate detection. Runs on the endpoint's event loop. */
     public Arrival recordArrival(String sender, int sequenceNumber) {
         return Arrival.IN_ORDER;

@@ -1,5 +1,8 @@
 package org.trestle.xmpp.endpoint;
 
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Gives client sessions and component connections access to the state of this node's session replication, such as
  * whether the node has a standby.
@@ -10,9 +13,16 @@ public interface NodeReplicationStatus {
 
     /**
      * Returns whether another node may have taken over this node's sessions, because this node was isolated or paused
-     * for longer than its lease. This can be true before the node has fenced itself. Thread-safe.
+     * for longer than its lease, and cannot renew it. This can be true before the node has fenced itself. Thread-safe.
      */
     boolean mayHaveFailedOver();
+
+    /**
+     * Returns null unless this node's lease has expired and may still be renewed. No input may then be handled until the
+     * stage completes, which it does on any thread. Thread-safe.
+     */
+    @Nullable
+    CompletionStage<?> pendingLeaseDecision();
 
     /**
      * Returns whether this node's sessions can fail over. If so, clients may resend stanzas after resuming, and stanzas

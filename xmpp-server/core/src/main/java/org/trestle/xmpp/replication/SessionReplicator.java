@@ -23,6 +23,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Sites;
@@ -343,7 +344,12 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     @Override
     public boolean mayHaveFailedOver() {
-        return supportsFailover() && !cluster.hasValidLease();
+        return supportsFailover() && cluster.leaseState() == LeaseState.ENDED;
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> pendingLeaseDecision() {
+        return cluster.leaseState() == LeaseState.IN_DOUBT ? cluster.awaitLeaseDecision() : null;
     }
 
     @Override

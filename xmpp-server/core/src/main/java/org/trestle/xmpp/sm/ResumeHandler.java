@@ -8,6 +8,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
@@ -69,9 +70,9 @@ public final class ResumeHandler implements SessionResumer {
     private CompletionStage<ResumeResult> findAndResume(
             XmppStream stream, BareJid account, String resumptionId, int handled) {
         String id = ResumptionIds.sessionId(resumptionId);
-        if (remote.isIncoming(id)) {
-            // The session is still moving here for an earlier resumption attempt. Retry shortly, on the stream's event
-            // loop.
+        if (remote.isIncoming(id) || cluster.leaseState() == LeaseState.IN_DOUBT) {
+            // The session is still moving here for an earlier resumption attempt, or may have failed over during a
+            // pause. Retry shortly, on the stream's event loop.
             return Retry.pause(sessions.context().timers(), RETRY_DELAY)
                     .thenComposeAsync(elapsed -> findAndResume(stream, account, resumptionId, handled), stream.loop());
         }

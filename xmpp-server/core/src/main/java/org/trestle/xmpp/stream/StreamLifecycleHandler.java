@@ -283,6 +283,7 @@ public final class StreamLifecycleHandler implements XmppStream {
         }
         listener = sessionListener;
         transport.priority(sessionListener.priority());
+        transport.gateInput(sessionListener::inputObstacle);
         phase = StreamPhase.OPEN;
         tasks.cancelDeadline();
         answer.run();

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream;
 
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.stanza.Stanza;
@@ -28,6 +29,11 @@ public interface StreamListener {
      */
     default boolean nonza(Element element) {
         return false;
+    }
+
+    /** Returns a stage for which all further input must wait, or null if the next element may be handled. */
+    default @Nullable CompletionStage<?> inputObstacle() {
+        return null;
     }
 
     /** Called when the stream has become writable again. */

@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.net.peer.ConnectionPeer;
@@ -88,6 +89,9 @@ public interface StreamTransport {
 
     /** See {@link XmppStream#watchInput}. */
     void watchInput(Runnable listener);
+
+    /** See {@link StreamListener#inputObstacle}. */
+    void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle);
 
     /** Enables or disables reading, to apply backpressure on behalf of the recipients of the peer's stanzas. */
     void reading(boolean on);

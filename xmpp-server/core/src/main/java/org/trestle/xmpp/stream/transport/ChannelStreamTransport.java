@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -186,6 +187,11 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     @Override
     public final void watchInput(Runnable inputListener) {
         input.watch(inputListener);
+    }
+
+    @Override
+    public final void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle) {
+        input.gate(obstacle, stream()::later);
     }
 
     @Override

@@ -1,5 +1,8 @@
 package org.trestle.xmpp.stream.transport;
 
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,7 @@ public final class InboundFlowController {
     private Mode mode = Mode.USUAL;
     private boolean receivedSinceLastCheck;
     private Runnable listener = () -> {};
+    private BooleanSupplier gate = () -> true;
     private int suspensions;
     private boolean wanted = true;
     private boolean draining;
@@ -68,6 +72,22 @@ public final class InboundFlowController {
         update();
     }
 
+    /**
+     * Asks {@code obstacle} before each token. If it returns a stage, input is suspended until that has completed.
+     *
+     * @param loop runs a task on the connection's event loop
+     */
+    public void gate(Supplier<@Nullable CompletionStage<?>> obstacle, Executor loop) {
+        gate = () -> {
+            CompletionStage<?> removed = obstacle.get();
+            if (removed != null) {
+                suspend();
+                removed.whenComplete((result, failure) -> loop.execute(this::resume));
+            }
+            return removed == null;
+        };
+    }
+
     /** Suspends input while other work is pending. */
     public void suspend() {
         suspensions++;
@@ -110,7 +130,7 @@ public final class InboundFlowController {
         }
         draining = true;
         try {
-            while (mode == Mode.ALL || (mode == Mode.USUAL && wanted && suspensions == 0)) {
+            while (mode == Mode.ALL || (mode == Mode.USUAL && wanted && suspensions == 0 && gate.getAsBoolean())) {
                 Token token = source.get();
                 if (token == null) {
                     break;

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.federation.link.LinkOwnerNodeStore.Owner;
 import org.trestle.feature.federation.policy.DomainPair;
@@ -225,7 +226,7 @@ final class DomainLink {
             return;
         }
         confirmationRequests.forEach((node, token) -> current.whenReplicated(() -> {
-            if (current.equals(sender) && services.cluster.hasValidLease()) {
+            if (current.equals(sender) && services.cluster.leaseState() != LeaseState.ENDED) {
                 services.cluster
                         .bus()
                         .sendOrQueue(

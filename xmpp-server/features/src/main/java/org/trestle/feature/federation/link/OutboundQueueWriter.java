@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.feature.federation.session.OutboundStream;
 
 /**
@@ -77,7 +78,11 @@ final class OutboundQueueWriter {
 
     /** Writes queued stanzas to the stream for as long as it is writable and the window is open. */
     void write() {
-        if (stopped || !services.cluster.hasValidLease()) {
+        LeaseState lease = services.cluster.leaseState();
+        if (!stopped && lease == LeaseState.IN_DOUBT) {
+            services.cluster.awaitLeaseDecision().thenRun(() -> services.federation.execute(this::write));
+        }
+        if (stopped || lease != LeaseState.VALID) {
             return; // Without a valid lease, write nothing: a standby node may already be sending these stanzas.
         }
         // On a resumable stream, write a stanza only after it has been replicated to the standby nodes. When a standby

@@ -99,6 +99,7 @@ final class InboundStanzaHandler {
         this.order = new SenderStanzaSequencer(
                 services.endpoints().router().paths(), connection.loop(), SenderStanzaSequencer.Scope.SENDER);
         this.streamSender = newSender(DomainJid.of(pair.remote()), true);
+        connection.gateInput(services.endpoints().replication()::pendingLeaseDecision);
     }
 
     /** Accepts stanzas from one more domain. */

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -115,6 +116,11 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     /** Passes all further events to another handler. */
     public void handler(Handler next) {
         handler = next;
+    }
+
+    /** See {@link InboundFlowController#gate}. */
+    public void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle) {
+        input.gate(obstacle, task -> loop().execute(task));
     }
 
     public ConnectionPeer peer() {

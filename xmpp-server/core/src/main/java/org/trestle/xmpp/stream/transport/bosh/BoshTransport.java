@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
@@ -448,6 +449,11 @@ public final class BoshTransport implements StreamTransport {
     @Override
     public void watchInput(Runnable inputListener) {
         input.watch(inputListener);
+    }
+
+    @Override
+    public void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle) {
+        input.gate(obstacle, stream::later);
     }
 
     @Override
