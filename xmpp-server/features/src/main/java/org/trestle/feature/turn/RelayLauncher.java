@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.network.HostNetwork;
@@ -40,6 +41,7 @@ public final class RelayLauncher {
     private final TurnTlsIdentityProvider identity;
     private final RelayEventLogger journal;
     private final RelayAddressTracker addresses;
+    private volatile boolean retryDue;
 
     RelayLauncher(TurnService.Dependencies dependencies, TurnTlsIdentityProvider identity, RelayEventLogger journal) {
         this.dependencies = dependencies;
@@ -116,6 +118,11 @@ public final class RelayLauncher {
         return addresses.hasChanged(request(now), dependencies.network().current());
     }
 
+    /** Returns whether the latest start has missed its deadline, and has released its ports since. */
+    boolean isRetryDue() {
+        return retryDue;
+    }
+
     /** Returns why the relay does not use all of its addresses. Thread-safe. */
     List<String> addressProblems() {
         return addresses.problems();
@@ -138,6 +145,7 @@ public final class RelayLauncher {
 
     /** Starts a relay with the settings in {@code now}. */
     EmbeddedTurnRelay relay(LocalTurnSettings now, String realm, AlternateServers alternates) throws ConsoleException {
+        retryDue = false;
         RelayAddressPlan plan = plan(now, null);
         CredentialRevocations revocations =
                 new CredentialRevocations(dependencies.cluster().tables());
@@ -153,7 +161,8 @@ public final class RelayLauncher {
                         servicePorts(),
                         dependencies.relays()::relayedPorts),
                 RelayClock.withDate(() -> dependencies.timers().now().toEpochMilli()));
-        EmbeddedTurnRelay relay = awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"));
+        EmbeddedTurnRelay relay =
+                awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"), () -> retryDue = true);
         TurnConfig config = dependencies.config();
         log.info(
                 "TURN relay on {} port {}{}, relayed ports {}-{}",
@@ -189,12 +198,18 @@ public final class RelayLauncher {
     /**
      * Like {@link #await}, but passes a result that arrives after the timeout to {@code undo}. A relay that starts too
      * late can thus be stopped, and does not keep its ports open.
+     *
+     * @param retry runs after a timeout, when the late attempt has failed or has been undone
      */
-    static <T> T awaitOrUndo(CompletionStage<T> stage, Duration timeout, Consumer<T> undo) throws ConsoleException {
+    static <T> T awaitOrUndo(
+            CompletionStage<T> stage, Duration timeout, Function<T, CompletionStage<?>> undo, Runnable retry)
+            throws ConsoleException {
         try {
             return await(stage, timeout);
         } catch (ConsoleException late) {
-            stage.thenAccept(undo);
+            if (late.category() == ErrorCategory.BUSY) {
+                stage.thenCompose(undo::apply).whenComplete((undone, failure) -> retry.run());
+            }
             throw late;
         }
     }

@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.relay.EmbeddedTurnRelay;
 import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.TurnConfig;
@@ -136,8 +137,9 @@ final class RelayLifecycle {
             withLock(() -> start(state));
         } catch (ConsoleException refused) {
             log.error(
-                    "the TURN relay failed to start: {}; XMPP keeps running. Run \"turn enable\" to retry",
-                    refused.getMessage());
+                    "the TURN relay failed to start: {}; XMPP keeps running. {}",
+                    refused.getMessage(),
+                    refused.category() == ErrorCategory.BUSY ? "The node will retry" : "Run \"turn enable\" to retry");
         }
     }
 
@@ -197,7 +199,7 @@ final class RelayLifecycle {
 
     /**
      * Queues a check of the host's addresses. It moves a running relay, and retries a failed start if they have changed.
-     * It also starts a relay that has waited for the node to join its cluster.
+     * It also starts a relay that has waited for the node to join its cluster, or has missed its deadline on a slow host.
      *
      * @param onChange runs if the relay has started or moved
      */
@@ -226,7 +228,7 @@ final class RelayLifecycle {
         } else if (failure != null
                 && enabled()
                 && !later.isShutdown()
-                && (awaitsCluster || launcher.addressesHaveChanged(state))) {
+                && (awaitsCluster || launcher.isRetryDue() || launcher.addressesHaveChanged(state))) {
             start(state);
         }
     }
