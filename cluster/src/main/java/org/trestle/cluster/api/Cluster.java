@@ -121,7 +121,15 @@ public interface Cluster {
         return null;
     }
 
-    /** Returns whether this node has given up its clients because its disk has stalled. Does not block. */
+    /**
+     * Completes with whether this node may deliver stanzas that its unresponsive standby lacks. It may not while only the
+     * link between them is broken: this node could be the one to give up its sessions, whose replicas must then be complete.
+     */
+    default CompletionStage<Boolean> mayContinueWithout(NodeId standby) {
+        return CompletableFuture.completedFuture(true);
+    }
+
+    /** Returns whether this node has given up its clients because of a stalled disk or a broken link. Does not block. */
     default boolean isWithdrawn() {
         return false;
     }

@@ -20,6 +20,7 @@ import org.trestle.base.address.NodeAddress;
  * @param state the memory usage of the replicated state, or null if the node currently has no state
  * @param fork the two histories, or null if this node knows only one
  * @param clones the running clones of members, including this node if it is one
+ * @param brokenLinks the pairs of running members that cannot exchange data
  */
 public record ClusterStatus(
         NodeId self,
@@ -34,7 +35,8 @@ public record ClusterStatus(
         @Nullable String notice,
         @Nullable ReplicatedStateMemoryUsage state,
         @Nullable HistoryFork fork,
-        List<Clone> clones) {
+        List<Clone> clones,
+        List<BrokenLink> brokenLinks) {
 
     /** Returns whether a witness is the leader, which it is only until another member has its log. */
     public boolean isLedByWitness() {
@@ -110,9 +112,10 @@ public record ClusterStatus(
     public ClusterStatus {
         peers = List.copyOf(peers);
         clones = List.copyOf(clones);
+        brokenLinks = List.copyOf(brokenLinks);
     }
 
-    /** Creates the status of a cluster that has one history and no clones. */
+    /** Creates the status of a cluster that has one history, no clones and no broken links. */
     public ClusterStatus(
             NodeId self,
             boolean clustered,
@@ -138,6 +141,7 @@ public record ClusterStatus(
                 notice,
                 state,
                 null,
+                List.of(),
                 List.of());
     }
 
@@ -156,7 +160,8 @@ public record ClusterStatus(
                 notice,
                 state,
                 fork,
-                clones);
+                clones,
+                brokenLinks);
     }
 
     /** Returns whether this node is in no cluster, and waits for its configured peers. The notice then says why. */
@@ -217,6 +222,17 @@ public record ClusterStatus(
     /** Returns whether the disk of this node makes no progress. */
     public boolean diskStalled() {
         return peers.stream().anyMatch(peer -> peer.id().equals(self) && peer.diskStalled());
+    }
+
+    /** Returns whether the member runs, but has given up its clients because of a broken link. */
+    public boolean isOutForLink(NodeId member) {
+        return brokenLinks.stream()
+                .anyMatch(link -> link.withdrawn() && link.node().equals(member));
+    }
+
+    /** Returns whether this node has a stalled disk or a broken link, so that it may refuse clients despite a quorum. */
+    public boolean isImpaired() {
+        return diskStalled() || isOutForLink(self);
     }
 
     /** Returns the members that can serve clients and have a store, which are all but the witnesses. */

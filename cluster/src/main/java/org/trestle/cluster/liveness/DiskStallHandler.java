@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.DiskCondition;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
@@ -94,7 +95,8 @@ public final class DiskStallHandler {
         boolean withdraws = stalled && healthy > 0;
         boolean suspends = stalled && healthy > voters / 2;
         suspendRaft.accept(suspends);
-        liveness.withdraw(withdraws);
+        liveness.withdraw(NodeDownReason.DISK_STALLED, withdraws);
+        liveness.announceWithdrawal(Liveness.NONE);
         if (withdraws && !suspends && status.leading() && timers.nanos() - nextTransferNanos >= 0) {
             nextTransferNanos = timers.nanos() + TRANSFER_INTERVAL.toNanos();
             log.transferLeadership();

@@ -2,7 +2,9 @@ package org.trestle.cluster.liveness;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -44,6 +46,9 @@ public final class Liveness implements AutoCloseable {
     /** The process counts as paused if a periodic check is late by more than the lease divided by this number. */
     private static final int PAUSE_LEASE_DIVISOR = 8;
 
+    /** The time in which the event loops of a withdrawn node finish what they began while it served. */
+    private static final Duration WITHDRAWAL_DELAY = Duration.ofMillis(400);
+
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
 
     /** The epoch of a node that has not announced one. */
@@ -63,6 +68,7 @@ public final class Liveness implements AutoCloseable {
     private final SlowMemberTracker slowMembers;
     private final LostMemberDetector lostMembers;
     private final ExpiredLeaseRenewer renewer;
+    private final Set<NodeDownReason> withdrawalReasons = EnumSet.noneOf(NodeDownReason.class);
     private final List<CompletableFuture<Void>> awaitingDecision = new ArrayList<>();
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
     private final AtomicBoolean reportScheduled = new AtomicBoolean();
@@ -76,6 +82,8 @@ public final class Liveness implements AutoCloseable {
     private volatile long lastQuorum;
     private volatile boolean knownToLead;
     private volatile boolean withdrawn;
+    private long withdrawnSince;
+    private volatile Consumer<Duration> pingRoundTask = interval -> {};
     private long lastEpoch = NONE;
     private boolean announcing;
     private boolean heardQuorum;
@@ -95,7 +103,7 @@ public final class Liveness implements AutoCloseable {
     /**
      * Describes how this node fenced itself, which ended its epoch.
      *
-     * @param reason whether it was cut off, its own process was paused, or its disk had stalled
+     * @param reason whether it was cut off, its own process was paused, its disk had stalled, or a link was broken
      * @param silence the time since its last quorum contact
      */
     public record Fence(long epoch, NodeDownReason reason, Duration silence) {}
@@ -172,6 +180,7 @@ public final class Liveness implements AutoCloseable {
             // Report this node's applied index in every ping round, because a member that has just joined has not asked
             // for such reports yet.
             reportApplied();
+            pingRoundTask.accept(pingInterval);
             round = now + pingInterval.toNanos();
         }
         evaluate();
@@ -309,7 +318,9 @@ public final class Liveness implements AutoCloseable {
     }
 
     private void renew(long epoch, long sinceNanos) {
-        if (ownEpoch == epoch && hasEpoch() && timers.nanos() - sinceNanos < lease.lease().toNanos()) {
+        if (ownEpoch == epoch
+                && hasEpoch()
+                && timers.nanos() - sinceNanos < lease.lease().toNanos()) {
             LOG.warn(
                     "this process was paused, and had no quorum for {} ms; it keeps its streams, because it was not"
                             + " declared lost",
@@ -328,23 +339,42 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Sets whether this node stays out of service although it may have a quorum. The first call with {@code true} fences
-     * the node. Later calls announce the end of its epoch, so that the others take over its sessions; the time between
-     * the calls lets the event loops finish what they began while the node served. Runs on the control executor.
+     * Adds or removes a reason to stay out of service although this node may have a quorum. The first reason fences the
+     * node. Runs on the control executor.
      */
-    void withdraw(boolean on) {
-        if (on && withdrawn) {
-            pings.leave(Math.max(lastEpoch, members.epoch(transport.self())));
-        } else if (on != withdrawn) {
-            withdrawn = on;
-            if (on) {
-                endEpoch(NodeDownReason.DISK_STALLED, Duration.ZERO);
+    void withdraw(NodeDownReason reason, boolean on) {
+        if (on ? withdrawalReasons.add(reason) : withdrawalReasons.remove(reason)) {
+            if (!withdrawn) {
+                endEpoch(reason, Duration.ZERO);
+                withdrawnSince = timers.nanos();
             }
+            withdrawn = !withdrawalReasons.isEmpty();
             reevaluate();
         }
     }
 
-    /** Returns whether this node has given up its clients because its disk has stalled. */
+    /**
+     * Announces the end of a withdrawn node's epoch, so that the others take over its sessions. The caller repeats this
+     * regularly, on the control executor.
+     *
+     * @param knownToLeader the epoch that the leader has named, which a node that gets no entries may not know, or 0
+     */
+    void announceWithdrawal(long knownToLeader) {
+        if (withdrawn && timers.nanos() - withdrawnSince >= WITHDRAWAL_DELAY.toNanos()) {
+            pings.leave(Math.max(knownToLeader, Math.max(lastEpoch, members.epoch(transport.self()))));
+        }
+    }
+
+    /** Passes the ping interval to {@code task} in every ping round, on the control executor. */
+    void onPingRound(Consumer<Duration> task) {
+        pingRoundTask = task;
+    }
+
+    LeaseTiming timing() {
+        return lease;
+    }
+
+    /** Returns whether this node has given up its clients because of a stalled disk or a broken link. */
     public boolean isWithdrawn() {
         return withdrawn;
     }

@@ -17,6 +17,11 @@ public interface MemberEpochView {
         return false;
     }
 
+    /** Returns the label of the member's site, which may be empty. */
+    default String siteOf(NodeId node) {
+        return "";
+    }
+
     /** Returns whether all members answer the requests that tell a pause or a broken link from the loss of a node. */
     default boolean detectsPartialFailures() {
         return true;

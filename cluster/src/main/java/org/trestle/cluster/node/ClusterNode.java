@@ -382,6 +382,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     }
 
     @Override
+    public CompletionStage<Boolean> mayContinueWithout(NodeId standby) {
+        return host.mayContinueWithout(standby);
+    }
+
+    @Override
     public boolean isWithdrawn() {
         return host.isWithdrawn();
     }

@@ -74,7 +74,8 @@ final class ClusterStatusBuilder {
                 notice != null || localMember.problem().isEmpty() ? notice : localMember.problem(),
                 components.state().use(),
                 fork(localMember.log().divergences(), peers, self),
-                localMember.clones());
+                localMember.clones(),
+                localMember.brokenLinks().brokenLinks());
     }
 
     private static @Nullable HistoryFork fork(Map<NodeId, Divergence> divergences, List<Peer> peers, NodeId self) {

@@ -24,6 +24,7 @@ import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.bus.UnacknowledgedFrameStore;
+import org.trestle.cluster.liveness.BrokenLinkHandler;
 import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
@@ -72,6 +73,7 @@ final class LocalClusterMember {
     private final Liveness liveness;
     private final StaleStateGuard guard;
     private final DiskStallHandler diskStalls;
+    private final BrokenLinkHandler brokenLinks;
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
     private final LeaderTracker leaders;
@@ -92,7 +94,7 @@ final class LocalClusterMember {
             ReplicatedLog log,
             AddressBook addressBook,
             boolean joining,
-            AtomicBoolean raftSuspended,
+            RaftSuspension raftSuspension,
             StaleStateGuard guard) {
         this.guard = guard;
         this.components = components;
@@ -145,7 +147,17 @@ final class LocalClusterMember {
         if (settings.placement().witness()) {
             new WitnessDiscardReporter(topology, log::discardedEarly).start(components.timers(), () -> closed);
         }
-        diskStalls = new DiskStallHandler(transport.control(), log, liveness, components.timers(), raftSuspended::set);
+        diskStalls = new DiskStallHandler(
+                transport.control(), log, liveness, components.timers(), raftSuspension.newSwitch());
+        brokenLinks = new BrokenLinkHandler(
+                transport.control(),
+                log,
+                members,
+                components.standbys(),
+                liveness,
+                components.timers(),
+                control,
+                raftSuspension.newSwitch());
         leaders = new LeaderTracker(
                 components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);
         bus = new PeerTransportNodeBus(
@@ -170,7 +182,13 @@ final class LocalClusterMember {
         subscriptions.add(liveness.onServing(now -> bus.checkEpochs()));
         subscriptions.add(log.onChange(this::changed));
         MemberEventReporter reporter = new MemberEventReporter(
-                identity.node(), settings.name(), components.state(), liveness, diskStalls, components.listeners());
+                identity.node(),
+                settings.name(),
+                components.state(),
+                liveness,
+                diskStalls,
+                brokenLinks,
+                components.listeners());
         DiskFullPeerNotifier.onReceived(transport, reporter::diskFull);
         subscriptions.add(liveness.onServing(reporter::serving));
         subscriptions.add(components.state().onNodes(reporter));
@@ -252,7 +270,7 @@ final class LocalClusterMember {
                     guard.listen(transport.control());
                     transport.addresses(
                             addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));
-                    AtomicBoolean raftSuspended = new AtomicBoolean();
+                    RaftSuspension raftSuspension = new RaftSuspension();
                     return components
                             .engine()
                             .open(
@@ -260,7 +278,7 @@ final class LocalClusterMember {
                                     directories.current.resolve("log"),
                                     start,
                                     new SuspendableTransport(
-                                            transport, () -> raftSuspended.get() || guard.blocksRaft()),
+                                            transport, () -> raftSuspension.isOn() || guard.blocksRaft()),
                                     components.state(),
                                     components.settings().tuning(),
                                     components.timers().on(components.links().control()))
@@ -271,7 +289,7 @@ final class LocalClusterMember {
                                     log,
                                     addressBook,
                                     start == ReplicatedLogFactory.Start.JOIN,
-                                    raftSuspended,
+                                    raftSuspension,
                                     guard))
                             .thenApply(member -> {
                                 member.locator.listen(requests);
@@ -395,6 +413,10 @@ final class LocalClusterMember {
 
     Liveness liveness() {
         return liveness;
+    }
+
+    BrokenLinkHandler brokenLinks() {
+        return brokenLinks;
     }
 
     DiskStallHandler diskStalls() {

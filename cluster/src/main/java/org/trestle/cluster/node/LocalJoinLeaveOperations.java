@@ -190,7 +190,16 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
 
     CompletionStage<Void> awaitLeaseDecision() {
         LocalClusterMember now = currentMember;
-        return now == null ? CompletableFuture.completedFuture(null) : now.liveness().awaitLeaseDecision();
+        return now == null
+                ? CompletableFuture.completedFuture(null)
+                : now.liveness().awaitLeaseDecision();
+    }
+
+    CompletionStage<Boolean> mayContinueWithout(NodeId standby) {
+        LocalClusterMember now = currentMember;
+        return now == null
+                ? CompletableFuture.completedFuture(false)
+                : now.brokenLinks().mayContinueWithout(standby);
     }
 
     boolean isWithdrawn() {

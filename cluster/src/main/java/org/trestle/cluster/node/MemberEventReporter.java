@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.liveness.BrokenLinkHandler;
 import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.state.ClusterState;
@@ -18,6 +19,7 @@ record MemberEventReporter(
         ClusterState state,
         Liveness liveness,
         DiskStallHandler diskStalls,
+        BrokenLinkHandler brokenLinks,
         ClusterListener listener)
         implements MemberStatusListener {
 
@@ -33,8 +35,9 @@ record MemberEventReporter(
         // Report only the loss of other members. This node reports its own outage when it fences itself, because it
         // knows the precise reason then.
         if (!node.equals(self)) {
-            NodeDownReason reason =
-                    diskStalls.isStalled(node) ? NodeDownReason.DISK_STALLED : liveness.downReason(node, epoch);
+            NodeDownReason reason = diskStalls.isStalled(node)
+                    ? NodeDownReason.DISK_STALLED
+                    : brokenLinks.isWithdrawn(node) ? NodeDownReason.LINK_BROKEN : liveness.downReason(node, epoch);
             listener.nodeDown(node, member.name(), epoch, reason, silence(node));
         }
     }

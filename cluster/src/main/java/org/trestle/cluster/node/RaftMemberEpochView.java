@@ -36,6 +36,11 @@ record RaftMemberEpochView(NodeId self, ReplicatedLog log, ClusterState state) i
     }
 
     @Override
+    public String siteOf(NodeId node) {
+        return state.placementOf(node).site();
+    }
+
+    @Override
     public boolean isIdle() {
         return state.isIdle();
     }

@@ -40,14 +40,19 @@ public final class NettyTransport implements PeerTransport {
      * and the link to a peer is opened by the first large transfer to it.
      */
     private final OutboundLinkGroup bulk;
+    /** Like {@link #bulk}, but on the control thread. */
+    private final OutboundLinkGroup controlBulk;
 
     /** The links for elections and failure detection. Without a control plane, they are those for client traffic. */
     private final OutboundLinkGroup control;
 
     private final @Nullable OutboundLinkGroup log;
 
-    /** All sets of links except {@link #bulk}. */
+    /** All sets of links except those for large requests. */
     private final List<OutboundLinkGroup> planes;
+
+    private final List<OutboundLinkGroup> allLinks;
+    private final int maxPacketBytes = InterfaceMtu.largest();
 
     private boolean closed;
 
@@ -80,10 +85,11 @@ public final class NettyTransport implements PeerTransport {
         planes = Stream.concat(Stream.of(data, control), Stream.ofNullable(log))
                 .distinct()
                 .toList();
-        context.onInboundLink = node -> {
-            planes.forEach(plane -> plane.redial(node));
-            bulk.redial(node);
-        };
+        controlBulk = threads == null ? bulk : new OutboundLinkGroup(this, context, List.of(threads.control()));
+        allLinks = Stream.concat(planes.stream(), Stream.of(bulk, controlBulk))
+                .distinct()
+                .toList();
+        context.onInboundLink = node -> allLinks.forEach(links -> links.redial(node));
         context.onDisplaced = accepted::close;
         context.onClone = () -> {
             synchronized (addressBookLock) {
@@ -151,9 +157,8 @@ public final class NettyTransport implements PeerTransport {
         accepted.closeAll();
         context.lookup.close();
         context.meters.close();
-        CompletableFuture<?>[] done = Stream.concat(planes.stream(), Stream.of(bulk))
-                .map(OutboundLinkGroup::settled)
-                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<?>[] done =
+                allLinks.stream().map(OutboundLinkGroup::settled).toArray(CompletableFuture<?>[]::new);
         return port.thenCompose(released -> CompletableFuture.allOf(done));
     }
 
@@ -188,13 +193,24 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public CompletionStage<byte[]> requestBulk(NodeId to, String subject, byte[] body, Duration timeout) {
+        return data.requestBulk(to, subject, body, timeout);
+    }
+
+    /** Returns the links for the large requests of {@code plane}, after opening the one to {@code to}. */
+    OutboundLinkGroup openBulkLink(OutboundLinkGroup plane, NodeId to) {
+        OutboundLinkGroup links = plane == data ? bulk : controlBulk;
         synchronized (addressBookLock) {
             Peer peer = context.peer(to);
             if (peer != null) {
-                bulk.openRequestLink(peer);
+                links.openRequestLink(peer);
             }
         }
-        return bulk.request(to, subject, body, timeout);
+        return links;
+    }
+
+    @Override
+    public int maxPacketBytes() {
+        return maxPacketBytes;
     }
 
     @Override
@@ -268,8 +284,7 @@ public final class NettyTransport implements PeerTransport {
                     accepted.close(node);
                 }
                 if (now == null || !now.address().equals(peer.address())) {
-                    planes.forEach(plane -> plane.disconnect(node));
-                    bulk.disconnect(node);
+                    allLinks.forEach(links -> links.disconnect(node));
                 }
             });
             List<Peer> peers = List.copyOf(addressesByNode.values());

@@ -194,6 +194,16 @@ final class OutboundLinkGroup implements PeerTransport {
     }
 
     @Override
+    public CompletionStage<byte[]> requestBulk(NodeId to, String subject, byte[] body, Duration timeout) {
+        return owner.openBulkLink(this, to).request(to, subject, body, timeout);
+    }
+
+    @Override
+    public int maxPacketBytes() {
+        return owner.maxPacketBytes();
+    }
+
+    @Override
     public NodeId self() {
         return owner.self();
     }

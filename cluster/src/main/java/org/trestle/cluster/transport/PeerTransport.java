@@ -52,6 +52,11 @@ public interface PeerTransport {
         return request(to, subject, body, timeout);
     }
 
+    /** Returns the size of a message that fills the largest packet that this host can send. */
+    default int maxPacketBytes() {
+        return InterfaceMtu.ETHERNET_BYTES;
+    }
+
     /** Registers a request handler. If its stage fails, the failure's message is sent to the caller. */
     void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler);
 

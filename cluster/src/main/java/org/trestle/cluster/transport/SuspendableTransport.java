@@ -58,6 +58,11 @@ public record SuspendableTransport(PeerTransport transport, Predicate<NodeId> su
     }
 
     @Override
+    public int maxPacketBytes() {
+        return transport.maxPacketBytes();
+    }
+
+    @Override
     public void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler) {
         transport.handle(subject, (from, body) -> suspended.test(from) ? refusal() : handler.apply(from, body));
     }

@@ -1,9 +1,12 @@
 package org.trestle.cluster.liveness;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.sim.TestCluster;
 import org.trestle.cluster.sim.TestNode;
@@ -23,9 +27,17 @@ final class LivenessCluster {
 
     /** One process. */
     record Process(
-            TestNode node, Liveness liveness, PeerTransportNodeBus bus, List<String> received, List<Boolean> serving) {}
+            TestNode node,
+            Liveness liveness,
+            BrokenLinkHandler links,
+            PeerTransportNodeBus bus,
+            List<String> received,
+            List<Boolean> serving) {}
 
     final TestCluster cluster;
+    /** The commands that declare a node lost wait for this stage. */
+    CompletionStage<Void> declarationsPass = CompletableFuture.completedFuture(null);
+
     private final Map<NodeId, Process> processes = new HashMap<>();
 
     LivenessCluster(long seed, int size) {
@@ -44,6 +56,27 @@ final class LivenessCluster {
 
     Collection<Process> all() {
         return List.copyOf(processes.values());
+    }
+
+    /** Returns a cluster whose nodes all serve, and have not recorded any change of that yet. */
+    static LivenessCluster serving(long seed, int size) {
+        LivenessCluster watched = new LivenessCluster(seed, size);
+        assertTrue(watched.within(Duration.ofSeconds(3), watched::allServe), "all nodes serve");
+        watched.advance(Duration.ofSeconds(1));
+        watched.all().forEach(process -> process.serving().clear());
+        return watched;
+    }
+
+    /** Returns the leader's process, followed by the others. */
+    List<Process> byRole() {
+        return all().stream()
+                .sorted(Comparator.comparing(
+                        process -> !process.node().log().status().leading()))
+                .toList();
+    }
+
+    void advance(Duration time) {
+        cluster.timers().advance(time);
     }
 
     /** Starts a killed node again. */
@@ -88,10 +121,19 @@ final class LivenessCluster {
         bus.receive((from, frame) ->
                 received.add(frame.readCharSequence(frame.readableBytes(), java.nio.charset.StandardCharsets.US_ASCII)
                         .toString()));
-        processes.put(node.id(), new Process(node, liveness, bus, received, serving));
+        BrokenLinkHandler links = new BrokenLinkHandler(
+                node.transport(),
+                node.log(),
+                view,
+                StandbyAssignment.NONE,
+                liveness,
+                node.process(),
+                node.process(),
+                suspended -> {});
+        processes.put(node.id(), new Process(node, liveness, links, bus, received, serving));
     }
 
-    private static LivenessCommands announcer(TestNode node) {
+    private LivenessCommands announcer(TestNode node) {
         return new LivenessCommands() {
             @Override
             public CompletionStage<Long> announce() {
@@ -104,7 +146,9 @@ final class LivenessCluster {
 
             @Override
             public CompletionStage<Void> declareLost(NodeId lost, long epoch) {
-                return node.nodes().lost(lost, epoch).thenAccept(result -> {});
+                return declarationsPass
+                        .thenCompose(open -> node.nodes().lost(lost, epoch))
+                        .thenAccept(result -> {});
             }
         };
     }

@@ -35,6 +35,7 @@ import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.bus.UnacknowledgedFrameStore;
 import org.trestle.cluster.clock.ClockSynchronizer;
 import org.trestle.cluster.clock.ClusterClock;
+import org.trestle.cluster.liveness.BrokenLinkHandler;
 import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
@@ -99,10 +100,11 @@ public final class SimulatedMember implements Cluster {
     private final NodeUpAnnouncer announcer;
     private final Liveness liveness;
     private final DiskStallHandler diskStalls;
+    private final BrokenLinkHandler brokenLinks;
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
     private final ClockSynchronizer time;
-    private boolean raftSuspended;
+    private final RaftSuspension raftSuspension = new RaftSuspension();
     private boolean isPassingLeadership;
 
     /** Opens the member's log. Must be called on its control thread. */
@@ -121,7 +123,7 @@ public final class SimulatedMember implements Cluster {
         tables = new StateMachineTables(state, this::log, barrier);
         directory = new StateMachineSessionDirectory(state, this::log, this::self, barrier);
         standbys = new StandbySelector(state, tables, this::self);
-        PeerTransport raft = new SuspendableTransport(environment.raft, () -> raftSuspended);
+        PeerTransport raft = new SuspendableTransport(environment.raft, raftSuspension::isOn);
         log = new OrderedLog(
                 engine.open(self(), data, start, raft, state, ENGINE_TUNING, controlTimers)
                         .toCompletableFuture()
@@ -148,8 +150,17 @@ public final class SimulatedMember implements Cluster {
                 controlTimers,
                 environment.control,
                 environment.loop);
-        diskStalls =
-                new DiskStallHandler(transport.control(), log, liveness, environment.timers, on -> raftSuspended = on);
+        diskStalls = new DiskStallHandler(
+                transport.control(), log, liveness, environment.timers, raftSuspension.newSwitch());
+        brokenLinks = new BrokenLinkHandler(
+                transport.control(),
+                log,
+                members,
+                standbys,
+                liveness,
+                environment.timers,
+                environment.control,
+                raftSuspension.newSwitch());
         bus = new PeerTransportNodeBus(
                 new SuspendableTransport(transport, liveness::isLeaseInDoubt),
                 members,
@@ -162,8 +173,8 @@ public final class SimulatedMember implements Cluster {
         rpc.follow(transport);
         liveness.onServing(serving::set);
         liveness.onServing(now -> bus.checkEpochs());
-        MemberEventReporter reporter =
-                new MemberEventReporter(self(), environment.record.name(), state, liveness, diskStalls, listeners);
+        MemberEventReporter reporter = new MemberEventReporter(
+                self(), environment.record.name(), state, liveness, diskStalls, brokenLinks, listeners);
         liveness.onServing(reporter::serving);
         state.onNodes(reporter);
         state.onNodes(new MemberStatusListener() {
@@ -346,6 +357,11 @@ public final class SimulatedMember implements Cluster {
     @Override
     public void keepSessionsAfterFencing(boolean keep) {
         announcer.keepSessions(keep);
+    }
+
+    @Override
+    public CompletionStage<Boolean> mayContinueWithout(NodeId standby) {
+        return brokenLinks.mayContinueWithout(standby);
     }
 
     @Override

@@ -349,7 +349,12 @@ final class RoutingAndSessionWiring {
 
     /** Returns the stream error for connections that end because the node has stopped serving. */
     static StreamError fencedError(Cluster cluster) {
-        String cause = cluster.isWithdrawn() ? "the disk of this node has stalled" : "this node has lost quorum";
+        String cause = "this node has lost quorum";
+        if (cluster.isWithdrawn()) {
+            cause = cluster.status().diskStalled()
+                    ? "the disk of this node has stalled"
+                    : "this node cannot reach all other nodes";
+        }
         return StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, cause + "; connect to another node");
     }
 

@@ -8,9 +8,12 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.DiskCondition;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -40,6 +43,11 @@ final class Faults {
         DRAIN,
         UPGRADE,
         QUORUM_LOSS,
+        /** The link between two nodes stays broken until one of them must have given up its clients. */
+        LASTING_BROKEN_LINK,
+        /** Large packets are lost for as long, between two nodes, two sites, or one node and all others. */
+        WRONG_MTU,
+        CLUSTER_PAUSE,
         SITE_CRASH,
         SITE_POWER_LOSS,
         SITE_ISOLATION,
@@ -99,6 +107,9 @@ final class Faults {
 
     /** After this time, which allows for a few elections, one site must serve although its link is still broken. */
     private static final int SITE_CHOSEN_AFTER_MILLIS = 5_500;
+
+    /** After this time, only one end of a broken link may serve. */
+    private static final int LINK_REPAIRED_AFTER_MILLIS = 8_000;
 
     private final World world;
     private final History history;
@@ -311,7 +322,7 @@ final class Faults {
             if (node.placement().witness()) {
                 checkNothingElseIsLost(node);
             }
-            if (kind.isOutage()) {
+            if (kind.isOutage() && Kind.OF_ONE_NODE.contains(kind)) {
                 recordOutage(kind, node, beginMicros);
             }
             history.record("operator", node, EventType.ENDS, kind.name());
@@ -343,6 +354,8 @@ final class Faults {
                     end.run();
                 });
             }
+            case LASTING_BROKEN_LINK, WRONG_MTU -> breakLinks(kind, node, end);
+            case CLUSTER_PAUSE -> pauseCluster(node, end);
             case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
                 if (node.member().log().status().leading()) {
@@ -427,6 +440,67 @@ final class Faults {
         });
     }
 
+    /** Breaks the links between two groups. That counts as one {@link Kind#BROKEN_LINK}, so it is no double failure. */
+    private void breakLinks(Kind kind, SimNode node, Runnable end) {
+        boolean isMtu = kind == Kind.WRONG_MTU;
+        boolean isOfGroup = isMtu && world.chance(60);
+        List<SimNode> one =
+                isOfGroup && cluster.layout().hasSites() && world.chance(50) ? cluster.siteOf(node) : List.of(node);
+        List<SimNode> rest = without(cluster.nodes(), one);
+        List<SimNode> other = isOfGroup ? rest : List.of(world.any(rest));
+        BiFunction<NodeId, NodeId, Runnable> block =
+                isMtu ? cluster.fabric()::blockLargePackets : cluster.fabric()::block;
+        long beginMicros = world.nanos() / 1_000;
+        int millis = LINK_REPAIRED_AFTER_MILLIS + world.random().nextInt(100, 1_000);
+        if (detectsPartialFailures()) {
+            world.after(LINK_REPAIRED_AFTER_MILLIS, LINK_REPAIRED_AFTER_MILLIS, () -> checkOneEndServes(one, other));
+        } else {
+            millis = durationMillis();
+        }
+        boolean isOutbound = world.chance(50);
+        partition(isOutbound ? one : other, isOutbound ? other : one, !isMtu || world.chance(50), block, millis, () -> {
+            recordOutage(Kind.BROKEN_LINK, node, beginMicros);
+            end.run();
+        });
+    }
+
+    private boolean detectsPartialFailures() {
+        return cluster.nodes().stream().allMatch(node -> node.member().level() >= Cluster.LEVEL_READ_CONDITIONS);
+    }
+
+    private void checkOneEndServes(List<SimNode> one, List<SimNode> other) {
+        Set<SimNode> out =
+                cluster.nodes().stream().filter(node -> !node.isReady()).collect(Collectors.toSet());
+        boolean isOneEnd = out.equals(Set.copyOf(one)) || (out.equals(Set.copyOf(other)) && other.size() <= one.size());
+        if (!isOneEnd || !out.equals(lost)) {
+            world.fail("OneEndServesRule: " + one + " cannot reach " + other + ", but " + out + " do not serve, and "
+                    + lost + " were lost");
+        }
+    }
+
+    /** Pauses all members for longer than the lease. If they stop and continue together, none may be fenced. */
+    private void pauseCluster(SimNode node, Runnable end) {
+        int millis = world.random().nextInt(1_800, 4_500);
+        boolean isTogether = world.chance(70);
+        int spreadMillis = isTogether ? 200 : 1_500;
+        long beginMicros = world.nanos() / 1_000;
+        for (SimNode member : cluster.members()) {
+            world.after(0, spreadMillis, () -> {
+                member.host().pause(true);
+                later(millis, () -> member.host().pause(false), () -> {});
+            });
+        }
+        later(millis + spreadMillis, () -> recordOutage(Kind.QUORUM_LOSS, node, beginMicros), () -> {});
+        Runnable check = () -> {
+            if (isTogether
+                    && detectsPartialFailures()
+                    && cluster.failures().stream().anyMatch(each -> each.micros() > beginMicros)) {
+                world.fail("PauseRule: all members were paused together, and one of them was fenced");
+            }
+        };
+        later(millis + spreadMillis + (int) FENCED_AFTER.toMillis(), check, end);
+    }
+
     private void checkOneSiteServes(List<SimNode> one, List<SimNode> other) {
         Set<SimNode> serving = cluster.nodes().stream().filter(SimNode::isReady).collect(Collectors.toSet());
         boolean isOneSite = serving.equals(Set.copyOf(one)) || serving.equals(Set.copyOf(other));
@@ -480,12 +554,22 @@ final class Faults {
     }
 
     private void partition(List<SimNode> from, List<SimNode> to, boolean bothWays, int millis, Runnable end) {
+        partition(from, to, bothWays, cluster.fabric()::block, millis, end);
+    }
+
+    private void partition(
+            List<SimNode> from,
+            List<SimNode> to,
+            boolean bothWays,
+            BiFunction<NodeId, NodeId, Runnable> block,
+            int millis,
+            Runnable end) {
         List<Runnable> repairs = new ArrayList<>();
         for (SimNode sender : from) {
             for (SimNode receiver : to) {
-                repairs.add(cluster.fabric().block(sender.id(), receiver.id()));
+                repairs.add(block.apply(sender.id(), receiver.id()));
                 if (bothWays) {
-                    repairs.add(cluster.fabric().block(receiver.id(), sender.id()));
+                    repairs.add(block.apply(receiver.id(), sender.id()));
                 }
             }
         }

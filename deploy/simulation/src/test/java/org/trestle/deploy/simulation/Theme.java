@@ -27,6 +27,10 @@ enum Theme {
     CONNECTOR_FAILOVER(Kind.OF_ONE_NODE),
     /** Clocks jump far ahead or back. */
     CLOCK_JUMP(Kind.CLOCK_JUMP),
+    /** Two nodes that have a quorum cannot exchange any packets, or no large ones. */
+    HALF_BROKEN_LINK(Kind.LASTING_BROKEN_LINK, Kind.WRONG_MTU),
+    /** All members are paused at about the same time, as by a snapshot of their virtual machines. */
+    CLUSTER_PAUSE(Kind.CLUSTER_PAUSE),
     ANYTHING(Kind.OF_ONE_NODE),
     /** A node fails long after it has deferred presence for an inactive device. */
     SLEEPING_DEVICES(Kind.CRASH, Kind.POWER_LOSS);
@@ -58,8 +62,8 @@ enum Theme {
     int sitesPercent() {
         return switch (this) {
             case SITE_FAILURE, SITE_FAILURE_DURING_FAILOVER -> 100;
-            case INTERRUPTED_MOVE -> 40;
-            case CONNECTOR_FAILOVER, CLOCK_JUMP, ANYTHING -> 15;
+            case INTERRUPTED_MOVE, HALF_BROKEN_LINK -> 40;
+            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING -> 15;
             default -> 0;
         };
     }

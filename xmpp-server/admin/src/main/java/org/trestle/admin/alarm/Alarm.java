@@ -27,6 +27,12 @@ public record Alarm(String type, String about, String reason, String description
     /** A copy of a member's machine runs beside that member, and the cluster refuses it. */
     public static final String PEER_CLONED = "xmppClusterPeerCloned";
 
+    /**
+     * Two running members cannot exchange packets, or only small ones. One of them leaves its clients to the other nodes,
+     * unless the link leads to a witness.
+     */
+    public static final String LINK_BROKEN = "xmppClusterLinkBroken";
+
     /** Members have committed different changes, after a restore of machines or two takeovers. One history must be chosen. */
     public static final String HISTORY_FORKED = "xmppClusterHistoryForked";
 

@@ -323,11 +323,18 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * a link would both continue, and the one that the next leader declares lost would have outdated replicas.
      */
     private CompletionStage<?> checkQuorum() {
+        Standby current = standby;
         return cluster.tables()
                 .barrier()
-                .thenCompose(committed -> cluster.status().isLedByWitness()
-                        ? CompletableFuture.failedFuture(new ClusterUnavailableException("a witness is the leader"))
-                        : CompletableFuture.completedFuture(null));
+                .thenCompose(committed -> current == null
+                        ? CompletableFuture.completedFuture(true)
+                        : cluster.mayContinueWithout(current.node()))
+                .thenCompose(allowed -> allowed
+                                && cluster.leaseState() != LeaseState.IN_DOUBT
+                                && !cluster.status().isLedByWitness()
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(
+                                new ClusterUnavailableException("the standby may still take over")));
     }
 
     private ReplicationBatcher newBatcher(EventLoop loop) {

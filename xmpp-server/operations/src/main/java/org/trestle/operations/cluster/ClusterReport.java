@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.DialFailure;
@@ -279,7 +280,11 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
     }
 
     private void advice(StringBuilder text) {
-        if (lacksQuorum() && (status.diskStalled() || status.fork() != null || status.isClone())) {
+        for (List<BrokenLink> links : BrokenLinkNotices.byNode(status)) {
+            text.append("Broken link: " + BrokenLinkNotices.describe(links, status) + ": "
+                    + BrokenLinkNotices.remedy(links) + ".\n");
+        }
+        if (lacksQuorum() && (status.isImpaired() || status.fork() != null || status.isClone())) {
             text.append("This node refuses logins.\n");
         } else if (lacksQuorum()) {
             text.append("This node cannot reach a majority of its cluster and refuses logins.");
@@ -359,7 +364,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             return up + "needs " + -status.failureTolerance() + " more";
         }
         return up
-                + (lacksQuorum() && !status.diskStalled()
+                + (lacksQuorum() && !status.isImpaired()
                         ? "no leader yet"
                         : "may lose " + status.failureTolerance() + " more");
     }

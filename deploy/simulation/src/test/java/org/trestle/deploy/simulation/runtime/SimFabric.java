@@ -18,6 +18,7 @@ public final class SimFabric {
     private final World world;
     private final Map<NodeId, SimTransport> transports = new LinkedHashMap<>();
     private final List<Direction> blocked = new ArrayList<>();
+    private final List<Direction> wrongMtu = new ArrayList<>();
     private final List<SimWire> wires = new ArrayList<>();
     private final Map<NodeId, String> sites = new HashMap<>();
     private long siteDelayNanos;
@@ -45,10 +46,18 @@ public final class SimFabric {
 
     /** Holds back the packets in one direction until the result is run. */
     public Runnable block(NodeId from, NodeId to) {
-        Direction direction = new Direction(from, to);
-        blocked.add(direction);
+        return addFault(blocked, new Direction(from, to));
+    }
+
+    /** Like {@link #block}, but only for full-sized packets, as a wrong MTU does. */
+    public Runnable blockLargePackets(NodeId from, NodeId to) {
+        return addFault(wrongMtu, new Direction(from, to));
+    }
+
+    private Runnable addFault(List<Direction> faults, Direction direction) {
+        faults.add(direction);
         return () -> {
-            blocked.remove(direction);
+            faults.remove(direction);
             List.copyOf(wires).forEach(SimWire::deliver);
         };
     }
@@ -60,6 +69,7 @@ public final class SimFabric {
     SimWire newWire(NodeId from, NodeId to) {
         boolean isLocal = Objects.equals(sites.get(from), sites.get(to));
         SimWire wire = new SimWire(world, () -> isBlocked(from, to), () -> isLocal ? 0 : siteDelayNanos);
+        wire.dropLargePacketsWhile(() -> wrongMtu.contains(new Direction(from, to)));
         wires.add(wire);
         return wire;
     }

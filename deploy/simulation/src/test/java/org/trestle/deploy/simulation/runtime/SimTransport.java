@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -30,9 +31,13 @@ import org.trestle.cluster.transport.PeerTransport;
 public final class SimTransport implements PeerTransport {
     private static final int CONTROL_LANE = 0;
     private static final int RAFT_LANE = 1;
+    private static final int CONTROL_BULK_LANE = 2;
 
     /** The lanes from this number on belong to the event loops. */
-    private static final int FIRST_LOOP_LANE = 2;
+    private static final int FIRST_LOOP_LANE = 3;
+
+    /** This is less than a real MTU, because the workload's stanzas are short, and messages do not share packets here. */
+    private static final int LARGE_PACKET_BYTES = 600;
 
     /** What this process knows about another node. */
     private final class Peer {
@@ -148,25 +153,32 @@ public final class SimTransport implements PeerTransport {
         return port.frames;
     }
 
-    private void carry(SimTransport to, int lane, Runnable handler) {
+    private void carry(SimTransport to, int lane, byte @Nullable [] body, Runnable handler) {
         port.frames += lane >= FIRST_LOOP_LANE ? 1 : 0;
         long delay = lane == RAFT_LANE ? to.port.diskDelayNanos : 0;
-        peer(to.self)
-                .wires[lane]
-                .send(
-                        delay,
-                        () -> to.thread(lane).receive(() -> {
-                            Peer sender = to.peer(self);
-                            sender.heardNanos = to.host.nanos();
-                            sender.exited &= host.isDead();
-                            handler.run();
-                        }));
+        Runnable packet = () -> to.thread(lane).receive(() -> {
+            Peer sender = to.peer(self);
+            sender.heardNanos = to.host.nanos();
+            sender.exited &= host.isDead();
+            handler.run();
+        });
+        // The in-memory engine has no connection for its heartbeats, so the size of its messages must not stop them.
+        boolean isLarge = lane != RAFT_LANE && body != null && body.length > LARGE_PACKET_BYTES;
+        peer(to.self).wires[lane].send(delay, isLarge ? (SimWire.LargePacket) packet::run : packet);
     }
 
     @Override
     public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
+        return request(lane(), to, subject, body, timeout);
+    }
+
+    @Override
+    public CompletionStage<byte[]> requestBulk(NodeId to, String subject, byte[] body, Duration timeout) {
+        return request(fixedLane == CONTROL_LANE ? CONTROL_BULK_LANE : lane(), to, subject, body, timeout);
+    }
+
+    private CompletionStage<byte[]> request(int lane, NodeId to, String subject, byte[] body, Duration timeout) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        int lane = lane();
         SimLoop caller = thread(lane);
         SimTransport target = fabric.transport(to);
         if (target == null || (target.port.refuses && !fabric.isBlocked(self, to) && !fabric.isBlocked(to, self))) {
@@ -190,8 +202,9 @@ public final class SimTransport implements PeerTransport {
         carry(
                 target,
                 lane,
+                body,
                 () -> target.handle(self, subject, body)
-                        .whenComplete((value, failure) -> target.carry(this, lane, () -> {
+                        .whenComplete((value, failure) -> target.carry(this, lane, value, () -> {
                             if (failure == null) {
                                 recordCopies(target, value);
                                 answer.complete(value);
@@ -221,7 +234,7 @@ public final class SimTransport implements PeerTransport {
         if (target == null || !writable(to)) {
             return false;
         }
-        carry(target, lane(), () -> {
+        carry(target, lane(), bytes, () -> {
             BiConsumer<NodeId, ByteBuf> receiver = target.port.receivers.get(subject);
             if (receiver != null) {
                 target.recordCopies(this, bytes);

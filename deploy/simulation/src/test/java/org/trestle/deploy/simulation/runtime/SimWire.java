@@ -19,7 +19,11 @@ public final class SimWire {
     private final Deque<Runnable> packets = new ArrayDeque<>(4);
     private final Runnable arrival = this::arrive;
     private long lastDueNanos;
+    private BooleanSupplier dropsLargePackets = () -> false;
     private int due;
+
+    /** A packet that does not pass a path with a wrong MTU, and then holds up the rest of its connection. */
+    interface LargePacket extends Runnable {}
 
     public SimWire(World world, BooleanSupplier blocked) {
         this(world, blocked, () -> 0);
@@ -30,6 +34,10 @@ public final class SimWire {
         this.world = world;
         this.distanceNanos = distanceNanos;
         this.blocked = blocked;
+    }
+
+    void dropLargePacketsWhile(BooleanSupplier condition) {
+        dropsLargePackets = condition;
     }
 
     public void send(Runnable packet) {
@@ -51,7 +59,9 @@ public final class SimWire {
 
     /** Delivers the packets that are due, unless the path is blocked. */
     void deliver() {
-        while (due > 0 && !blocked.getAsBoolean()) {
+        while (due > 0
+                && !blocked.getAsBoolean()
+                && !(packets.peek() instanceof LargePacket && dropsLargePackets.getAsBoolean())) {
             due--;
             packets.remove().run();
         }

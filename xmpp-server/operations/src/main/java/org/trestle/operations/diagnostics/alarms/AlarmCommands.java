@@ -119,6 +119,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.WITNESS_LOG_FULL,
                     Alarm.PEER_DOUBLE,
                     Alarm.PEER_CLONED,
+                    Alarm.LINK_BROKEN,
                     Alarm.HISTORY_FORKED,
                     Alarm.CLUSTER_CERTIFICATE_NOT_RENEWED,
                     Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());

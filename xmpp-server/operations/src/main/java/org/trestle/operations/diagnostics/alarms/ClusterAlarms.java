@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -16,11 +17,12 @@ import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.operations.cluster.BrokenLinkNotices;
 import org.trestle.operations.cluster.CloneNotices;
 import org.trestle.operations.cluster.MissingMemberAdvice;
 import org.trestle.operations.sites.Site;
 
-/** Raises alarms for unreachable members, stalled disks, duplicate members, clones, two histories and the loss of quorum. */
+/** Raises alarms for unreachable members, stalled disks, broken links, duplicate members, clones, two histories and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
 
     private final Cluster cluster;
@@ -53,7 +55,9 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         }
         if (status.role() == NodeRole.NO_QUORUM && status.fork() != null) {
             alarms.add(quorumLost("other members have another history", HistoryFork.REMEDY));
-        } else if (status.role() == NodeRole.NO_QUORUM && !(status.diskStalled() && status.failureTolerance() >= 0)) {
+        } else if (status.role() == NodeRole.NO_QUORUM
+                && !status.isOutForLink(status.self())
+                && !(status.diskStalled() && status.failureTolerance() >= 0)) {
             alarms.add(
                     quorumLost(status.votersUp() + " of " + status.voters() + " nodes are up", quorumRemedy(status)));
         }
@@ -77,6 +81,14 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                                 + peer.cluster() + ") " + advice.cause() + consequence(status, peer),
                         advice.remedy()));
             }
+        }
+        for (List<BrokenLink> links : BrokenLinkNotices.byNode(status)) {
+            alarms.add(new Alarm(
+                    Alarm.LINK_BROKEN,
+                    BrokenLinkNotices.nameOf(links.get(0).node(), status),
+                    "error",
+                    BrokenLinkNotices.describe(links, status),
+                    BrokenLinkNotices.remedy(links)));
         }
         addDuplicateMembers(status, alarms);
         return alarms;
@@ -133,7 +145,12 @@ public final class ClusterAlarms implements AlarmTracker.Source {
     }
 
     private static boolean isMissing(ClusterStatus status, ClusterStatus.Peer peer) {
-        return !peer.up() && !peer.id().equals(status.self()) && !status.hasDiverged(peer);
+        return !peer.up()
+                && !peer.id().equals(status.self())
+                && !status.hasDiverged(peer)
+                && status.brokenLinks().stream()
+                        .noneMatch(link ->
+                                link.node().equals(peer.id()) || link.peer().equals(peer.id()));
     }
 
     private MissingMemberAdvice advice(ClusterStatus status, ClusterStatus.Peer peer) {

@@ -13,6 +13,7 @@ import org.trestle.cluster.api.ObservedLeaderChange;
 enum StepDownOrOutageReason {
     DISK_FULL("stopped because its disk was full", NodeDownReason.DISK_FULL),
     DISK_STALLED("stopped serving because its disk made no progress", NodeDownReason.DISK_STALLED),
+    LINK_BROKEN("stopped serving because its link to another node was broken", NodeDownReason.LINK_BROKEN),
     STOPPED("shut down gracefully", NodeDownReason.STOPPED),
     REMOVED("left the cluster, or was removed", NodeDownReason.REMOVED),
     STOOD_STILL("paused (its host was frozen or overloaded)", NodeDownReason.STOOD_STILL),

@@ -1,0 +1,259 @@
+package org.trestle.cluster.liveness;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Backoff;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.BrokenLink;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.transport.PeerTransport;
+
+/**
+ * Takes this node out of service while it cannot exchange data with another one that serves, although both have a quorum.
+ * Their clients could not reach each other.
+ *
+ * <p>The node reports the findings of its {@link LinkProber}, and the leader's {@link BrokenLinkArbiter} answers one end
+ * of the link that it must withdraw. That node fences itself, is declared lost, and keeps voting. It returns when the
+ * link has worked for a while, or when the other end no longer serves. The public methods are thread-safe, and everything
+ * else runs on the control executor.
+ */
+public final class BrokenLinkHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokenLinkHandler.class);
+    private static final String SUBJECT = "link-report";
+
+    /** For how long a link must work before this node returns. The time grows, so that an unstable link causes no flapping. */
+    private static final Backoff PROBATION = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(5));
+
+    /** After this time in service, earlier withdrawals no longer lengthen the probation. */
+    private static final Duration STABLE_TIME = Duration.ofMinutes(10);
+
+    /** A member counts as heard for this long. A leader hears its followers more often, even in an idle cluster. */
+    private static final Duration HEARD_WITHIN = Duration.ofMillis(500);
+
+    /** If no end of a link has withdrawn after this many leases, delivery continues without the standby behind it. */
+    private static final int MAX_LEASES_FOR_REPAIR = 4;
+
+    /** A serving member because of which this node is out of service. */
+    private static final class Rival {
+        Duration linkWorksFor = Duration.ZERO;
+        /** The time since any member has heard from it. */
+        Duration silentFor = Duration.ZERO;
+    }
+
+    private final PeerTransport transport;
+    private final ReplicatedLog log;
+    private final MemberEpochView members;
+    private final Liveness liveness;
+    private final Duration lease;
+    private final Executor loop;
+    private final Consumer<Boolean> suspendRaft;
+    private final LinkProber prober;
+    private final BrokenLinkArbiter arbiter;
+    private final Map<NodeId, Rival> rivals = new TreeMap<>();
+    private volatile List<BrokenLink> brokenLinks = List.of();
+    private long epochToEnd;
+    private int earlierWithdrawals;
+    private Duration inServiceFor = STABLE_TIME;
+    private boolean hasReported;
+    private boolean hasTriedTransfer;
+
+    /** @param suspendRaft receives whether this node's Raft traffic is to be dropped */
+    public BrokenLinkHandler(
+            PeerTransport transport,
+            ReplicatedLog log,
+            MemberEpochView members,
+            StandbyAssignment standbys,
+            Liveness liveness,
+            Timers timers,
+            Executor loop,
+            Consumer<Boolean> suspendRaft) {
+        this.transport = transport;
+        this.log = log;
+        this.members = members;
+        this.liveness = liveness;
+        this.lease = liveness.timing().lease();
+        this.loop = loop;
+        this.suspendRaft = suspendRaft;
+        prober = new LinkProber(transport, members, lease, loop);
+        arbiter = new BrokenLinkArbiter(transport.self(), members, standbys, liveness.timing(), timers);
+        transport.handle(
+                SUBJECT,
+                (from, body) -> CompletableFuture.supplyAsync(
+                        () -> answer(from, LinkReport.decode(body)).encode(), loop));
+        liveness.onPingRound(this::round);
+    }
+
+    private void round(Duration interval) {
+        if (!members.detectsPartialFailures() && rivals.isEmpty()) {
+            brokenLinks = List.of();
+            return;
+        }
+        prober.round(interval);
+        arbiter.round(interval);
+        if (rivals.isEmpty()) {
+            inServiceFor = inServiceFor.plus(interval);
+        } else {
+            checkRivals(interval);
+        }
+        avoidLeadership();
+        LinkReport report = report();
+        boolean matters = report.links().keySet().stream().anyMatch(members::isUp);
+        if (matters || hasReported) {
+            members.members().forEach(member -> send(member, report).thenAcceptAsync(this::onAnswer, loop));
+        }
+        hasReported = matters;
+        brokenLinks = arbiter.brokenLinks();
+    }
+
+    private LinkReport report() {
+        Map<NodeId, LinkReport.Link> links = new TreeMap<>();
+        rivals.keySet()
+                .forEach(
+                        rival -> links.put(rival, new LinkReport.Link(BrokenLink.Fault.UNSTABLE, Duration.ZERO, true)));
+        prober.failing().forEach((member, time) -> {
+            BrokenLink.Fault fault =
+                    isHeard(member, lease) ? BrokenLink.Fault.NO_LARGE_PACKETS : BrokenLink.Fault.NO_PACKETS;
+            links.put(member, new LinkReport.Link(fault, time, rivals.containsKey(member)));
+        });
+        return new LinkReport(links);
+    }
+
+    private CompletionStage<LinkReport.Answer> send(NodeId member, LinkReport report) {
+        return member.equals(transport.self())
+                ? CompletableFuture.completedFuture(answer(member, report))
+                : transport
+                        .request(member, SUBJECT, report.encode(), lease.dividedBy(2))
+                        .thenApply(LinkReport.Answer::decode);
+    }
+
+    private LinkReport.Answer answer(NodeId from, LinkReport report) {
+        arbiter.record(from, report);
+        brokenLinks = arbiter.brokenLinks();
+        // A witness leads only for a moment, and its successor could choose differently.
+        boolean decides = log.status().leading() && liveness.serving() && !members.isWitness(transport.self());
+        return new LinkReport.Answer(
+                decides ? arbiter.decide(from) : Liveness.NONE,
+                members.members().stream()
+                        .filter(member -> member.equals(transport.self()) || isHeard(member, HEARD_WITHIN))
+                        .toList());
+    }
+
+    private boolean isHeard(NodeId member, Duration within) {
+        Duration silence = liveness.sinceHeard(member);
+        return silence != null && silence.compareTo(within) < 0;
+    }
+
+    private void onAnswer(LinkReport.Answer answer) {
+        rivals.forEach((member, rival) -> {
+            if (answer.heard().contains(member)) {
+                rival.silentFor = Duration.ZERO;
+            }
+        });
+        boolean wasInService = rivals.isEmpty();
+        if (wasInService && answer.epochToEnd() == Liveness.NONE) {
+            return;
+        }
+        epochToEnd = Math.max(epochToEnd, answer.epochToEnd());
+        prober.failing().forEach((member, time) -> {
+            if (time.compareTo(lease) >= 0 && serves(member) && answer.heard().contains(member)) {
+                rivals.putIfAbsent(member, new Rival());
+            }
+        });
+        if (wasInService && !rivals.isEmpty()) {
+            withdraw();
+        }
+    }
+
+    private boolean serves(NodeId member) {
+        return members.isUp(member) && !members.isWitness(member);
+    }
+
+    private void withdraw() {
+        earlierWithdrawals = inServiceFor.compareTo(STABLE_TIME) < 0 ? earlierWithdrawals + 1 : 0;
+        inServiceFor = Duration.ZERO;
+        liveness.withdraw(NodeDownReason.LINK_BROKEN, true);
+        avoidLeadership();
+        LinkReport report = report();
+        members.members().forEach(member -> send(member, report));
+        LOG.warn(
+                "fenced: this node cannot exchange data with {}; it leaves its clients to the other nodes until that"
+                        + " has worked for {} s; check the firewalls, the routes and the MTU",
+                rivals.keySet(),
+                PROBATION.pause(earlierWithdrawals).toSeconds());
+    }
+
+    private void checkRivals(Duration interval) {
+        Set<NodeId> failing = prober.failing().keySet();
+        rivals.forEach((member, rival) -> {
+            rival.linkWorksFor = failing.contains(member) ? Duration.ZERO : rival.linkWorksFor.plus(interval);
+            rival.silentFor = rival.silentFor.plus(interval);
+        });
+        rivals.entrySet()
+                .removeIf(each -> !serves(each.getKey())
+                        || each.getValue().silentFor.compareTo(lease) > 0
+                        || each.getValue().linkWorksFor.compareTo(PROBATION.pause(earlierWithdrawals)) >= 0);
+        if (rivals.isEmpty()) {
+            LOG.info("this node reaches all nodes that serve, and accepts clients again");
+            liveness.withdraw(NodeDownReason.LINK_BROKEN, false);
+        } else {
+            liveness.announceWithdrawal(epochToEnd);
+        }
+    }
+
+    /**
+     * A node that is out of service must not lead, because a member that serves would get no entries. The transfer itself
+     * can fail for that reason, so the node forces an election if it still leads in the next round.
+     */
+    private void avoidLeadership() {
+        boolean mustResign = !rivals.isEmpty() && log.status().leading();
+        suspendRaft.accept(mustResign && hasTriedTransfer);
+        if (mustResign && !hasTriedTransfer) {
+            log.transferLeadership();
+        }
+        hasTriedTransfer = mustResign;
+    }
+
+    /** See {@link org.trestle.cluster.api.Cluster#mayContinueWithout}. */
+    public CompletionStage<Boolean> mayContinueWithout(NodeId standby) {
+        return CompletableFuture.completedFuture(standby).thenComposeAsync(this::isFaultOfStandby, loop);
+    }
+
+    private CompletionStage<Boolean> isFaultOfStandby(NodeId standby) {
+        LinkReport report = report();
+        Duration failingFor = report.failingFor(standby);
+        if (!members.detectsPartialFailures()
+                || (failingFor.isZero() && isHeard(standby, HEARD_WITHIN))
+                || failingFor.compareTo(lease.multipliedBy(MAX_LEASES_FOR_REPAIR)) > 0) {
+            return CompletableFuture.completedFuture(true);
+        }
+        NodeId leader = log.status().leader();
+        return leader == null
+                ? CompletableFuture.completedFuture(false)
+                : send(leader, report)
+                        .handle((answer, failure) ->
+                                failure == null && !answer.heard().contains(standby));
+    }
+
+    /** Returns the broken links that this node knows of. */
+    public List<BrokenLink> brokenLinks() {
+        return brokenLinks;
+    }
+
+    /** Returns whether a member has reported that it is out of service because of a link. */
+    public boolean isWithdrawn(NodeId member) {
+        return brokenLinks.stream()
+                .anyMatch(link -> link.withdrawn() && link.node().equals(member));
+    }
+}
