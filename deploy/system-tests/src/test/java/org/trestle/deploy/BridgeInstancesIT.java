@@ -62,8 +62,8 @@ final class BridgeInstancesIT {
     void start() throws Exception {
         Programs.needPythonModule("slixmpp");
         network = closing.add(Namespaces.open());
-        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper));
-        cluster.nodes().forEach(NodeProcess::useDefaultTimeouts);
+        cluster = closing.add(
+                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.form();
         NodeProcess node = cluster.node(1);
         BRIDGES.forEach(name -> secrets.put(name, cluster.addBridge(name)));

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConfiguredClusterIT {
     @Test
     void formsAClusterAndReplacesAWipedMachine(@TempDir Path folder) throws Exception {
-        try (TestCluster cluster = TestCluster.onLoopback()) {
+        try (TestCluster cluster = TestCluster.onLoopback().withDefaultTimeouts()) {
             NodeProcess first = cluster.node(1);
             // The Debian package starts the node before its configuration is written.
             first.start();

@@ -128,8 +128,8 @@ final class ConnectorIT {
     private void start() throws Exception {
         Programs.needPythonModule("slixmpp");
         network = closing.add(Namespaces.open());
-        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper));
-        cluster.nodes().forEach(NodeProcess::useDefaultTimeouts);
+        cluster = closing.add(
+                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.form();
         String secret = cluster.addBridge("cb1");
         String passwords = cluster.node(1).command("xmpp", "jitsi", "enable", JITSI);

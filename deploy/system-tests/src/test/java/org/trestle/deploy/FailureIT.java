@@ -44,6 +44,9 @@ import org.trestle.turn.probe.RelayProbeResult;
 final class FailureIT {
     private static final long SEND_INTERVAL_MILLIS = 10;
 
+    /** The duration of a fault that outlasts the lease and its margin. */
+    private static final long PAUSE_MILLIS = 3_000;
+
     private TestCluster cluster;
     private String secret1 = "";
     private String secret2 = "";
@@ -52,7 +55,7 @@ final class FailureIT {
     @BeforeAll
     @Timeout(400)
     void form() throws IOException {
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withDefaultTimeouts();
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
@@ -231,6 +234,29 @@ final class FailureIT {
         bob.message(alice.jid(), "hello");
         alice.awaitBody("hello");
         cluster.node(1).command("xmpp", "user", "del", "frozen@trestle.test");
+    }
+
+    @Test
+    @Tag("system")
+    void aPauseOfAllNodesDisconnectsNobody() throws Exception {
+        TestClient alice = closing.add(TestClient.login(cluster.node(1), "alice", "alice's password", "paused"));
+        TestClient bob = closing.add(TestClient.login(cluster.node(2), "bob", "bob's password", "paused"));
+        TestComponent cb1 = closing.add(bridge(cluster.node(3), "cb1", secret1));
+        for (NodeProcess node : cluster.nodes()) {
+            node.freeze();
+        }
+        bob.message(alice.jid(), "from a client");
+        cb1.message(bob.jid(), "m1", "from a bridge");
+        Thread.sleep(PAUSE_MILLIS);
+        for (NodeProcess node : cluster.nodes()) {
+            node.thaw();
+        }
+        alice.awaitBody("from a client");
+        bob.awaitBody("from a bridge");
+        cluster.awaitHealthy();
+        alice.message("cb1." + TestCluster.DOMAIN, "afterwards");
+        cb1.awaitText("afterwards");
+        assertTrue(alice.open() && bob.open());
     }
 
     @Test

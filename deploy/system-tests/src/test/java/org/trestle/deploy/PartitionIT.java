@@ -38,7 +38,8 @@ final class PartitionIT {
         } catch (IOException notPermitted) {
             abort("SKIPPED: network namespaces cannot be made here: " + notPermitted.getMessage());
         }
-        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper));
+        cluster = closing.add(
+                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
@@ -142,6 +143,51 @@ final class PartitionIT {
                 network.accept(node);
             }
         });
+    }
+
+    @Test
+    void oneOfTwoFollowersThatCannotReachEachOtherGivesUpItsClients() throws Exception {
+        List<NodeProcess> followers = new ArrayList<>(cluster.nodes());
+        followers.remove(cluster.leader());
+        assertOneWithdraws(followers, "ip saddr " + followers.get(1).address(), "cannot reach");
+    }
+
+    @Test
+    void aLeaderWithAWrongMtuGivesUpItsClientsAndTheLeadership() throws Exception {
+        assertOneWithdraws(List.of(cluster.leader()), "meta length > 1450", "only small packets");
+    }
+
+    /** Drops incoming packets of the first candidate. One of the candidates must stop serving until that ends. */
+    private void assertOneWithdraws(List<NodeProcess> candidates, String packets, String diagnosis) throws Exception {
+        int number = cluster.nodes().indexOf(candidates.get(0)) + 1;
+        network.drop(number, true, packets);
+        long start = System.nanoTime();
+        try {
+            NodeProcess out = Await.until(
+                    Await.TIMEOUT,
+                    () -> "a node gives up its clients: " + cluster.status(candidates.get(0)),
+                    () -> candidates.stream()
+                            .filter(node -> cluster.status(node).contains(node + " refuses connections"))
+                            .findAny()
+                            .orElse(null));
+            System.out.println("measured: withdrawn after " + (System.nanoTime() - start) / 1_000_000 + " ms");
+            NodeProcess leader = cluster.leaderExcept(out, Await.TIMEOUT);
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> "the leader raises the alarm: " + leader.command("xmpp", "alarms"),
+                    () -> leader.command("xmpp", "alarms").contains(diagnosis));
+            List<NodeProcess> serving =
+                    cluster.nodes().stream().filter(node -> node != out).toList();
+            try (TestClient alice = TestClient.login(serving.get(0), "alice", "alice's password", "link");
+                    TestClient bob = TestClient.login(serving.get(1), "bob", "bob's password", "link")) {
+                bob.message(alice.jid(), "x".repeat(3_000));
+                alice.awaitBody("x".repeat(3_000));
+            }
+            assertEquals("NO QUORUM", out.state());
+        } finally {
+            network.dropNothing(number);
+        }
+        cluster.awaitHealthy();
     }
 
     /** Counts the connections on all nodes that have the cluster port at the given end. */

@@ -44,7 +44,7 @@ final class RestartIT {
     @BeforeAll
     @Timeout(400)
     void form() throws IOException {
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withDefaultTimeouts();
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");

@@ -56,6 +56,12 @@ final class TestCluster implements AutoCloseable {
         return new TestCluster(directory, nodes);
     }
 
+    /** Gives all nodes the product's timeouts, from their next start. */
+    TestCluster withDefaultTimeouts() {
+        nodes.forEach(NodeProcess::useDefaultTimeouts);
+        return this;
+    }
+
     NodeProcess node(int number) {
         return nodes.get(number - 1);
     }

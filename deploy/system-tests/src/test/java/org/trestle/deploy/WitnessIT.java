@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 final class WitnessIT {
     @Test
     void theOtherSiteGetsTheMessagesThatOnlyTheWitnessHas() throws Exception {
-        try (TestCluster cluster = TestCluster.onLoopback()) {
+        try (TestCluster cluster = TestCluster.onLoopback().withDefaultTimeouts()) {
             NodeProcess east = cluster.node(1);
             NodeProcess west = cluster.node(2);
             NodeProcess witness = cluster.node(3);
