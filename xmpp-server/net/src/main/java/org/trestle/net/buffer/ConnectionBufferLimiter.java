@@ -64,6 +64,7 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     private final EvictingMemoryBudget.Account output;
     private final List<DecoderBuffer> decoders = new ArrayList<>(2);
 
+    private final ReadSizeLimiter readSize = new ReadSizeLimiter();
     private LongSupplier protocolBytes = () -> 0;
     private Output mode = Output.BEFORE_LOGIN;
     private Priority priority = Priority.UNAUTHENTICATED;
@@ -87,6 +88,7 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
         ConnectionBufferLimiter guard = channel.pipeline().get(ConnectionBufferLimiter.class);
         if (guard == null) {
             guard = new ConnectionBufferLimiter(channel, budgets);
+            guard.readSize.install(channel.config());
             channel.pipeline().addFirst(guard);
         }
         return guard;
@@ -133,6 +135,11 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
      */
     public void measure(LongSupplier bytes) {
         protocolBytes = bytes;
+    }
+
+    /** Called when reading is paused, so that the peer's backlog stays in the socket when it continues. */
+    public void useSmallReads() {
+        readSize.useSmallReads();
     }
 
     public void charge(Output kind) {

@@ -82,6 +82,14 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
+        try {
+            input.drainLastTokens();
+        } finally {
+            disconnect();
+        }
+    }
+
+    private void disconnect() {
         output.release();
         input.stop();
         try {
@@ -196,6 +204,9 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
 
     @Override
     public final void reading(boolean on) {
+        if (!on && guard != null) {
+            guard.useSmallReads();
+        }
         input.wanted(on);
         if (on && !input.isDraining()) {
             stream().later(input::drain);

@@ -1,10 +1,13 @@
 package org.trestle.xmpp.stream.transport;
 
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.xml.Token;
 
@@ -21,6 +24,8 @@ public final class InboundFlowController {
         NOTHING
     }
 
+    private static final int MAX_LAST_TOKENS = 16;
+
     private final Supplier<@Nullable Token> source;
     private final Consumer<Token> sink;
     private final Consumer<Boolean> reading;
@@ -31,6 +36,9 @@ public final class InboundFlowController {
     private int suspensions;
     private boolean wanted = true;
     private boolean draining;
+
+    /** Whether input from before a pause may be left. Reading more first would let the buffer grow with every pause. */
+    private boolean hasBacklog;
 
     /**
      * @param source returns the next token, or null if none is available
@@ -64,11 +72,14 @@ public final class InboundFlowController {
     }
 
     /**
-     * Stops reading ({@code on} is false) or continues it, as backpressure from slow recipients of this connection's
-     * stanzas.
+     * Stops reading ({@code on} is false) or continues it, as backpressure. To continue, the caller must also
+     * {@link #drain}.
      */
     public void wanted(boolean on) {
         wanted = on;
+        if (!on) {
+            hasBacklog = true;
+        }
         update();
     }
 
@@ -110,13 +121,37 @@ public final class InboundFlowController {
         update();
     }
 
+    /**
+     * Passes on the input that backpressure has held back when the connection closes, because a script may send a few
+     * stanzas and leave without waiting. A longer backlog is dropped, so that closing does not evade the backpressure.
+     */
+    public void drainLastTokens() {
+        if (!hasBacklog || draining || mode != Mode.USUAL || suspensions > 0 || !gate.getAsBoolean()) {
+            return;
+        }
+        List<Token> last = Stream.generate(source)
+                .takeWhile(Objects::nonNull)
+                .limit(MAX_LAST_TOKENS + 1)
+                .toList();
+        if (last.size() <= MAX_LAST_TOKENS) {
+            last.forEach(sink);
+        }
+    }
+
     /** Stops passing on input. Called when the connection has closed. */
     public void stop() {
         mode = Mode.NOTHING;
     }
 
     private void update() {
-        reading.accept(mode != Mode.USUAL || (wanted && suspensions == 0));
+        reading.accept(mode != Mode.USUAL || (wanted && !hasBacklog && suspensions == 0));
+    }
+
+    private void endBacklog() {
+        if (hasBacklog) {
+            hasBacklog = false;
+            update();
+        }
     }
 
     public boolean isDraining() {
@@ -133,6 +168,7 @@ public final class InboundFlowController {
             while (mode == Mode.ALL || (mode == Mode.USUAL && wanted && suspensions == 0 && gate.getAsBoolean())) {
                 Token token = source.get();
                 if (token == null) {
+                    endBacklog();
                     break;
                 }
                 sink.accept(token);

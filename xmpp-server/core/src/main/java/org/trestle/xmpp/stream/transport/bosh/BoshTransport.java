@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream.transport.bosh;
 
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -439,6 +440,12 @@ public final class BoshTransport implements StreamTransport {
     @Override
     public boolean writable() {
         return output.isEmpty() || output.readableBytes() < limits.writeHighWater();
+    }
+
+    /** While a request is still being handled, the output waits for this node and not for the client. */
+    @Override
+    public boolean hasAcceptedOutputWithin(Duration period) {
+        return isBusy();
     }
 
     @Override

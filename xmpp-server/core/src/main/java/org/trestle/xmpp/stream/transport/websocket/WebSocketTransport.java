@@ -96,11 +96,11 @@ public final class WebSocketTransport extends ChannelStreamTransport {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        elements.discard();
         endpoint.remove(stream);
         try {
             super.channelInactive(context);
         } finally {
+            elements.discard();
             context.fireChannelInactive();
         }
     }
