@@ -21,6 +21,7 @@ import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
 import org.trestle.operations.diagnostics.alarms.ConfiguredLimitAlarms;
 import org.trestle.operations.diagnostics.alarms.HostAlarms;
 import org.trestle.operations.diagnostics.alarms.MemberStartCommandCache;
+import org.trestle.operations.diagnostics.alarms.OverloadAlarms;
 import org.trestle.operations.diagnostics.alarms.ResourceBudgetAlarms;
 import org.trestle.operations.diagnostics.alarms.ServiceNotRunningAlarms;
 import org.trestle.operations.diagnostics.doctor.AddressChecks;
@@ -113,6 +114,7 @@ final class NodeMonitoring {
                         PostgresCommands.alarms(config.node().name(), runtime.database),
                         new UnfinishedRestoreAlarms(cluster, timers::now),
                         new DrainAlarms(cluster),
+                        new OverloadAlarms(config.node().name(), runtime.metrics),
                         new ResourceBudgetAlarms(
                                 config.node().name(), Capabilities::budgets, runtime.metrics, timers::nanos),
                         new ConfiguredLimitAlarms(

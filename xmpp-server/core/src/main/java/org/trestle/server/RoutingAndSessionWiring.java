@@ -42,6 +42,7 @@ import org.trestle.xmpp.endpoint.SessionMeters;
 import org.trestle.xmpp.endpoint.SessionReplicas;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
@@ -227,7 +228,8 @@ final class RoutingAndSessionWiring {
                 dependencies.logins(),
                 replicator,
                 priorities,
-                memory);
+                memory,
+                new CommitAdmission(timers::nanos, dependencies.registry()));
         EndedSessionHandledCounts history =
                 new EndedSessionHandledCounts(dependencies.limits().management().remembered());
         StreamManagementFactory streamManagers = new StreamManagementFactory(
@@ -380,6 +382,7 @@ final class RoutingAndSessionWiring {
         if (open) {
             endpoints.tick(timers::nanos, memory.isUnderPressure());
             memory.tick();
+            context.commits().tick();
             unbinds.tick();
             router.tick();
             guests.tick();
@@ -478,6 +481,7 @@ final class RoutingAndSessionWiring {
     void close(String text, boolean nodeStopping) {
         open = false;
         drainer.close();
+        context.commits().close();
         Timers.Timer timer = tickTimer;
         if (timer != null) {
             timer.cancel();

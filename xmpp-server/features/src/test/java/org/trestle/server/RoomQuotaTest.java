@@ -321,7 +321,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 null,
                 room("r"),
                 Element.of("x", "urn:test").text("s".repeat(8_000)).build()); // Too small for the rate limit.
-        long limit = RoomLimits.ROOM_REQUESTS.heapBytes();
+        long limit = 1 << 20;
         EventLoop loop = visitor.endpoint().loop();
         CompletableFuture<Double> peak = new CompletableFuture<>();
 
@@ -337,7 +337,8 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         });
 
         assertTrue(await(peak) > 0 && await(peak) <= limit / 2.0);
-        assertTrue(refusals(RoomLimits.ROOM_REQUESTS) > 0);
+        assertFalse(visitor.reading());
+        assertEquals(0, refusals(RoomLimits.ROOM_REQUESTS));
         assertDone(groupchat(bystander, room("other"), "body", 10));
     }
 

@@ -114,6 +114,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A node-wide budget is nearly full, or has refused requests. {@link #about} is the node, a slash and the budget. */
     public static final String BUDGET_EXHAUSTED = "budgetExhausted";
 
+    /** Stanzas arrive faster than the cluster commits them, so a node is slowing down its heaviest senders. */
+    public static final String OVERLOADED = "overloaded";
+
     /** A configured limit has refused clients in the last five minutes. {@link #about} is the node, a slash and the option. */
     public static final String LIMIT_REACHED = "limitReached";
 

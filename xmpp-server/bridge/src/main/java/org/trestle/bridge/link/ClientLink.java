@@ -334,6 +334,8 @@ public final class ClientLink extends FailoverLink {
                 negotiate(child);
             } else if (child.tag().namespace().equals(Namespaces.STREAM_MANAGEMENT)) {
                 onStreamManagement(this, child.tag());
+            } else if (child.tag().is(ConnectorProtocol.SLOWED.name(), ConnectorProtocol.NAMESPACE)) {
+                onSlowed(this);
             } else if (child.tag().namespace().equals(Namespaces.CLIENT)) {
                 onStanza(this, reader.read(child));
             }

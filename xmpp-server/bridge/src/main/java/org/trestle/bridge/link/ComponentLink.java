@@ -361,6 +361,8 @@ public final class ComponentLink extends FailoverLink {
                     isStandby = true;
                     onOtherInstanceActive();
                 }
+            } else if (tag.is(ConnectorProtocol.SLOWED.name(), ConnectorProtocol.NAMESPACE)) {
+                onSlowed(this);
             } else if (tag.is("origin", ConnectorProtocol.NAMESPACE)) {
                 announced.add(new Origin(
                         String.valueOf(tag.attribute("stanza")),

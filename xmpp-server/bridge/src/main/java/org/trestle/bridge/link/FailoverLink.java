@@ -330,6 +330,13 @@ public abstract class FailoverLink {
                 && backlogAge().compareTo(stallTimeout) > 0;
     }
 
+    /** Handles {@link ConnectorProtocol#SLOWED}. Every node would do the same, so the link stays. */
+    final void onSlowed(NodeConnection connection) {
+        if (connection == sending) {
+            awaitingAcksNanos = now();
+        }
+    }
+
     /** Closes the sending connection. The caller has another one on which the link can continue. */
     final void leaveStalledNode() {
         String reason = "the node did not acknowledge a stanza within " + stallTimeout.toSeconds() + " s";

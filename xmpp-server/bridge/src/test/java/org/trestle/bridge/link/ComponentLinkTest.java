@@ -161,6 +161,19 @@ final class ComponentLinkTest {
     }
 
     @Test
+    void aNodeIsKeptForAsLongAsItSlowsTheLinkDown() {
+        connect();
+        send("one");
+        for (int i = 0; i < 20; i++) {
+            a.send(ConnectorProtocol.SLOWED.toString());
+            nodes.pass(1000, a, b);
+        }
+        assertFalse(a.closed);
+        nodes.pass(5500, a, b);
+        assertTrue(a.closed);
+    }
+
+    @Test
     void acknowledgementsThatTheLinkHasNotReadAreNoStall() {
         connect();
         send("one");

@@ -137,7 +137,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     @Override
     protected void onTick() {
         if (connector != null && connector.isHandshakeAnswered()) {
-            abortSilentConnector();
+            checkConnector();
         }
     }
 

@@ -17,12 +17,14 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Outbox.Delivery;
+import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -403,8 +405,10 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
             return CompletableFuture.failedFuture(
                     new ClusterUnavailableException("this node no longer serves the stream; nothing was written"));
         }
-        return tables.awaitOutcome(
+        CompletionStage<Tables.Outcome> outcome = tables.awaitOutcome(
                 resendsUnacknowledged() ? tables.commitInEpoch(context.self().get(), change) : tables.commit(change));
+        onLoop(() -> order().trackCommit(outcome, this));
+        return outcome;
     }
 
     /** Returns whether this node has stopped serving the peer, which can continue only on another stream. Thread-safe. */
@@ -430,6 +434,29 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     @Override
     public final void pauseReadingFor(Duration time) {
         pending.pauseFor(time);
+    }
+
+    @Override
+    public final void pauseReadingUntil(CompletionStage<?> turn) {
+        pending.pauseUntil(turn);
+    }
+
+    @Override
+    public final CommitAdmission.Share newCommitShare() {
+        CommitAdmission.Weight weight = switch (principal().type()) {
+            case COMPONENT -> CommitAdmission.Weight.CALL_CONTROL;
+            case GATEWAY, REMOTE -> CommitAdmission.Weight.SHARED;
+            case ACCOUNT, GUEST, ANONYMOUS, UNAUTHENTICATED -> CommitAdmission.Weight.USER;
+        };
+        String name = weight == CommitAdmission.Weight.SHARED
+                ? address().domain()
+                : principal().name();
+        return context.commits().newShare(name, weight, loop);
+    }
+
+    /** Returns whether this node is slowing the peer down, so that the peer's answers wait behind its unread stanzas. */
+    public final boolean isInputDelayed() {
+        return pending.isDelayingInput();
     }
 
     final void updateReading() {
@@ -483,8 +510,16 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         return keepAlive.hasReceivedSince(moment);
     }
 
-    /** Closes the connection of a connector that has fallen silent. Time in which reading was paused does not count. */
-    protected final void abortSilentConnector() {
+    /**
+     * Closes the connection of a connector that has fallen silent. Time in which reading was paused does not count. Tells a
+     * connector that is being slowed down that its stanzas advance, so that it does not leave this node as stalled.
+     */
+    protected final void checkConnector() {
+        if (order().committedSinceLastCheck()
+                && (isInputDelayed() || order().hasWaitingStanzas())
+                && stream.leaseRequest() != null) {
+            stream.sendXml(ConnectorProtocol.SLOWED.toString());
+        }
         if (!backpressure.isPaused()
                 && !pending.isFull()
                 && context.nanos() - lastReceivedNanos()

@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint;
 import java.util.function.Supplier;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -20,7 +21,8 @@ public record EndpointContext(
         LoginListener logins,
         NodeReplicationStatus replication,
         JidPriorityClassifier priorities,
-        SessionMemoryBudgets memory) {
+        SessionMemoryBudgets memory,
+        CommitAdmission commits) {
 
     /** Returns the monotonic time, for intervals. */
     public long nanos() {

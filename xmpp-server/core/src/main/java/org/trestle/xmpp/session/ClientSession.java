@@ -492,7 +492,7 @@ public final class ClientSession extends Endpoint implements UserSession {
                     StreamError.Condition.CONNECTION_TIMEOUT,
                     "the client did not answer an acknowledgement request in time"));
         } else if (expectsHeartbeats()) {
-            abortSilentConnector();
+            checkConnector();
         }
     }
 

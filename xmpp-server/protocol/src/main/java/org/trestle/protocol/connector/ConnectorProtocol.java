@@ -40,6 +40,12 @@ public final class ConnectorProtocol {
     /** Tells a node that the component has gone, so that its lease ends when this connection closes. */
     public static final Element RELEASE = Element.of("release", NAMESPACE).build();
 
+    /**
+     * Tells a connector that acknowledgements are late because the node limits its rate, and that its stanzas are being
+     * committed. Only a connector that has sent a {@link LeaseRequest} knows this element.
+     */
+    public static final Element SLOWED = Element.of("slowed", NAMESPACE).build();
+
     /** The text of the stream error for a session that has lost its lease. */
     public static final String LEASE_ENDED =
             "the cluster has ended this session, because it was unreachable or another instance has taken over; connect again";

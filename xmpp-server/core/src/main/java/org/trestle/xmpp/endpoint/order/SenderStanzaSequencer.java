@@ -15,10 +15,11 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 
 /**
  * Keeps the stanzas of one incoming stream in order (RFC 6120 10.1), whichever {@link StanzaPath} they take. A stanza
- * waits in three cases:
+ * waits in four cases:
  *
  * <ol>
  *   <li>An earlier change of its sender has not finished. A change has finished when every stage has completed for
@@ -27,6 +28,7 @@ import org.trestle.protocol.stanza.Stanza;
  *       same recipient from the log.
  *   <li>It goes through the log, and the other nodes have not confirmed that they have received an earlier stanza for
  *       the same recipient over the bus.
+ *   <li>It needs a commit, and the stream awaits its turn in the {@link CommitAdmission}.
  * </ol>
  *
  * <p>Consecutive messages on one path therefore never wait for each other. The {@link Scope} decides which later stanzas
@@ -89,6 +91,12 @@ public final class SenderStanzaSequencer {
          * acknowledge the stanza before {@code handled} completes, and must limit the number of such stanzas.
          */
         StreamPosition defer(Stanza stanza, CompletionStage<?> handled);
+
+        /** Creates the stream's share of the log. */
+        CommitAdmission.Share newCommitShare();
+
+        /** Stops reading from the stream until the stage completes. */
+        void pauseReadingUntil(CompletionStage<?> turn);
     }
 
     /** The values for duplicate detection that applied when a stanza was received; see {@code ResumptionHooks}. */
@@ -164,6 +172,13 @@ public final class SenderStanzaSequencer {
     private boolean preparing;
     private boolean awaitingFailover;
     private boolean awaitingServiceFailover;
+
+    /** Created for the first stanza that needs a commit. */
+    private CommitAdmission.@Nullable Share share;
+
+    private boolean awaitingTurn;
+    private boolean handlingMessage;
+    private boolean hasFinishedCommit;
 
     public SenderStanzaSequencer(DeliveryPaths paths, EventLoop loop, Scope scope) {
         this.paths = paths;
@@ -294,7 +309,8 @@ public final class SenderStanzaSequencer {
 
     /** Returns whether the stanza can be handled now. If not, {@link #advance} will run when that may have changed. */
     private boolean mayStart(Stanza stanza, @Nullable List<Jid> keys, StanzaPath path) {
-        if ((emptyRoomsMustWait() && isForEmptyRoom(stanza, path, keys))
+        if ((awaitingTurn && path.mayCommit())
+                || (emptyRoomsMustWait() && isForEmptyRoom(stanza, path, keys))
                 || (!changes.isEmpty() && awaitsChange(stanza, keys))) {
             return false;
         }
@@ -402,12 +418,14 @@ public final class SenderStanzaSequencer {
     }
 
     private void handle(Stanza stanza, StanzaPath path, @Nullable List<Jid> keys, Sender sender) {
-        List<CompletionStage<?>> work = path.isExclusive() || path.usesLog() ? new ArrayList<>(1) : null;
+        List<CompletionStage<?>> work = path.mayCommit() ? new ArrayList<>(1) : null;
         currentWork = work;
+        handlingMessage = path.usesLog() && !path.isExclusive();
         try {
             sender.handle(stanza);
         } finally {
             currentWork = null;
+            handlingMessage = false;
         }
         if (work == null || work.isEmpty()) {
             sent(stanza, path, keys);
@@ -423,14 +441,65 @@ public final class SenderStanzaSequencer {
             }
         } else if (path.isExclusive()) {
             awaitChange(stanza, path, keys, allOf(work));
+            charge(stanza, sender);
         } else {
             sent(stanza, path, keys);
             messagesInFlight++;
+            Runnable finish = shareOf(sender).start(CommitAdmission.unitsOf(stanza.payload().length));
             after(allOf(work), () -> {
+                finish.run();
+                hasFinishedCommit = true;
                 messagesInFlight--;
                 logIndex = paths.appliedIndex();
             });
+            charge(stanza, sender);
         }
+    }
+
+    private CommitAdmission.Share shareOf(Sender sender) {
+        if (share == null) {
+            share = sender.newCommitShare();
+        }
+        return share;
+    }
+
+    /** Charges a handled stanza to the stream's share of the log, and pauses the stream if it must await its turn. */
+    private void charge(Stanza stanza, Sender sender) {
+        CompletionStage<?> turn = shareOf(sender).charge(CommitAdmission.unitsOf(stanza.payload().length));
+        if (turn != null) {
+            awaitingTurn = true;
+            sender.pauseReadingUntil(turn.thenRun(() -> {
+                awaitingTurn = false;
+                advance();
+            }));
+        }
+    }
+
+    /**
+     * Counts the commit of a change as work in flight. The rest of a change, such as a join that awaits other joins, does
+     * not occupy the log. Messages count from the moment they are handled, so their commits are ignored here.
+     */
+    public void trackCommit(CompletionStage<?> commit, Sender sender) {
+        if (!handlingMessage && messagesInFlight == 0) {
+            Runnable finish = shareOf(sender).start(1);
+            commit.whenCompleteAsync(
+                    (outcome, failure) -> {
+                        finish.run();
+                        hasFinishedCommit = true;
+                    },
+                    loop);
+        }
+    }
+
+    public boolean hasWaitingStanzas() {
+        return deferred != null;
+    }
+
+    /** Returns whether a commit of this stream has finished since the previous call. */
+    public boolean committedSinceLastCheck() {
+        boolean result = hasFinishedCommit;
+        hasFinishedCommit = false;
+        return result;
     }
 
     private void awaitChange(Stanza stanza, StanzaPath path, @Nullable List<Jid> keys, CompletionStage<?> finished) {

@@ -61,6 +61,11 @@ public enum StanzaPath {
         return via == Via.LOG || via == Via.BOTH;
     }
 
+    /** Returns whether the stanza may need an entry in the log. */
+    boolean mayCommit() {
+        return usesLog() || isExclusive();
+    }
+
     /** Returns whether the recipients cannot be told from the {@code to} address. */
     public boolean reachesAnybody() {
         return audience == Audience.ANYBODY;

@@ -3,7 +3,6 @@ package org.trestle.feature.muc.commit;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,12 +31,6 @@ import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 public final class RoomCommitter {
     private static final Logger LOG = LoggerFactory.getLogger(RoomCommitter.class);
 
-    /**
-     * Reading from a sender is paused if its message arrives while this node has more than this many uncommitted room
-     * messages.
-     */
-    private static final int MAX_IN_FLIGHT_MESSAGES = 500;
-
     /** Computes a change from the current state of the room. Returns null if nothing changes. */
     public interface Decision {
         @Nullable
@@ -52,7 +45,6 @@ public final class RoomCommitter {
     private final QuotaCheckingRoomWriter writer;
     private final RoomBacklogLimiter backlog;
     private final LargeStanzaRateLimiter rate;
-    private final AtomicInteger inFlight = new AtomicInteger();
 
     public RoomCommitter(
             RoomLog log,
@@ -272,17 +264,10 @@ public final class RoomCommitter {
         if (written == null) {
             return NOTHING;
         }
-        boolean overLimit = inFlight.incrementAndGet() > MAX_IN_FLIGHT_MESSAGES;
-        if (overLimit) {
-            sender.pauseReading(written);
-        }
+
         String sequenceId = sender.sequenceId();
         int number = sender.sequenceNumber();
         written.whenComplete((outcome, failed) -> {
-            inFlight.decrementAndGet();
-            if (overLimit) {
-                sender.resumeReading(written);
-            }
             if (failed != null) {
                 RoomException error = failed instanceof RoomException refused
                         ? refused

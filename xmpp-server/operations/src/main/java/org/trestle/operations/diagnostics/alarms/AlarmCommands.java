@@ -143,6 +143,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.CLOCK_JUMPED,
                     Alarm.STORE_TIME_AHEAD,
                     Alarm.BUDGET_EXHAUSTED,
+                    Alarm.OVERLOADED,
                     Alarm.LIMIT_REACHED,
                     Alarm.TASK_FAILING -> new DiagnosticFinding(Layer.MACHINE, Set.of(), text, alarm.remedy());
             default -> new DiagnosticFinding(Layer.LOGIN, Set.of(), text, alarm.remedy());

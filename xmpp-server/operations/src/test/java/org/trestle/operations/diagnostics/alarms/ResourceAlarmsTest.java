@@ -19,6 +19,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.StateBudgets;
+import org.trestle.xmpp.endpoint.admission.OverloadReporter;
 
 final class ResourceAlarmsTest {
     private static final long MIB = 1 << 20;
@@ -40,6 +41,17 @@ final class ResourceAlarmsTest {
                 budgets.now().stream().map(Alarm::description).toList());
         budget.release(1);
         assertEquals(List.of(), budgets.now());
+    }
+
+    @Test
+    void anOverloadHasAnAlarmWhileItIsReported() {
+        OverloadAlarms overload = new OverloadAlarms("node1", registry);
+        assertEquals(List.of(), overload.now());
+        AtomicLong reported = new AtomicLong(1);
+        registry.gauge(OverloadReporter.OVERLOADED_METER, reported);
+        assertEquals("overloaded", overload.now().get(0).type());
+        reported.set(0);
+        assertEquals(List.of(), overload.now());
     }
 
     @Test
