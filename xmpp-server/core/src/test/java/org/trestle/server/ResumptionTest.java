@@ -265,6 +265,21 @@ final class ResumptionTest extends ResumptionFixture {
     }
 
     @Test
+    void aPausedClientNeedNotAnswerInTime() throws Exception {
+        enabled(bob);
+        bob.loop
+                .submit(() -> bob.endpoint().pauseReadingFor(Duration.ofHours(1)))
+                .get();
+        alice.chat(bob.jid, "unacknowledged");
+        bob.expectMessage("unacknowledged");
+        for (int i = 0; i < 20; i++) {
+            cluster.timers.advance(Duration.ofSeconds(10));
+            cluster.settle();
+        }
+        assertFalse(bob.isEnded());
+    }
+
+    @Test
     void aClientThatAcknowledgesNothingIsSlow() throws Exception {
         enabled(bob);
         for (int i = 0; i < MAX_COUNT; i++) {

@@ -193,18 +193,13 @@ final class SessionMigration implements RemoteResumption {
                         hasMoved -> hasMoved || !now.arrived.isDone() ? requested : now.arrived.thenApply(Optional::of))
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
-                                session,
-                                replica,
-                                moved.get(),
-                                acknowledged,
-                                sessions.sessionContext(),
-                                cluster.level())))
+                        : now.replica.thenApply(replica ->
+                                (Supplier<ResumeResult>) () -> restore(session, replica, moved.get(), acknowledged)))
                 // Queued behind the registration on the loop. Otherwise a change of standby could miss the session.
                 .whenComplete((restore, failed) -> session.runLater(() -> {
                     incoming.remove(session.id());
                     stopExpecting(knownBinding, failed);
-                    ResumeResult outcome = restore == null ? failed(session, failed) : restored(session, restore);
+                    ResumeResult outcome = restore == null ? failed(session, failed) : restore.get();
                     sessions.sessionContext().failover().releaseBuffered(knownBinding);
                     result.complete(outcome);
                 }));
@@ -229,12 +224,31 @@ final class SessionMigration implements RemoteResumption {
         }
     }
 
-    private ResumeResult restored(ClientSession session, Runnable restore) {
-        restore.run();
+    private ResumeResult restore(
+            ClientSession session, SessionReplica replica, Binding binding, @Nullable Integer acknowledged) {
+        // The previous node may have presumed that stanzas have arrived. The session does not end, because the count
+        // may also
+        // be that of an attempt which the client has abandoned.
+        boolean lacksStanzas = acknowledged != null && acknowledged - replica.acknowledged() < 0;
+        if (lacksStanzas) {
+            session.attachStream(new DisconnectedPlaceholderStream(session.loop()));
+        }
+        SessionReplicaConverter.restore(
+                session,
+                replica,
+                binding,
+                lacksStanzas ? null : acknowledged,
+                sessions.sessionContext(),
+                cluster.level());
         if (session.isSuperseded()) {
             session.lifecycle().dropConnection();
             // This node was fenced while the session was moving here. Keep the session, and let the client retry.
             return new ResumeResult.NotNow();
+        }
+        if (lacksStanzas) {
+            sessions.context().meters().resumptionRefused();
+            return new ResumeResult.Failed(
+                    StanzaError.Condition.ITEM_NOT_FOUND, session.management().handled());
         }
         sessions.context().meters().resumed();
         return new ResumeResult.Resumed(session, session.management().handled());

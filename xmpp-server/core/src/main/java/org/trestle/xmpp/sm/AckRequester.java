@@ -104,6 +104,9 @@ final class AckRequester {
     boolean tick() {
         if (pending) {
             long now = session.context().nanos();
+            if (session.isInputDelayed()) {
+                requestedAtNanos = now; // The answer may be among the unread input.
+            }
             if (!silent && now - requestedAtNanos >= WAKE_AFTER_SILENCE.toNanos()) {
                 silent = true;
                 reportUnread();

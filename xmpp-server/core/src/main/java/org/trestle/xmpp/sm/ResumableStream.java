@@ -47,6 +47,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private final StreamManagementReplication replication;
     private final InboundAckTracker inbound;
     private final AckRequester ackRequests;
+    private final PresumedAcknowledgements presumed;
 
     private Mode mode;
     private volatile Duration timeout = Duration.ZERO;
@@ -65,6 +66,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         this.limits = context.limits().management();
         this.mode = session.isRestoring() ? Mode.RESTORING : Mode.DISABLED;
         this.unacknowledged = new UnacknowledgedQueue(session.memory()::retain, session.memory()::release);
+        this.presumed = new PresumedAcknowledgements(session, unacknowledged);
         this.inbound = new InboundAckTracker(this);
         this.ackRequests = new AckRequester(session, unacknowledged, shared.wakeup());
         this.replication = shared.replication().apply(this);
@@ -158,6 +160,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         replication.replicate(sent, source, origin);
         if (!session.isDetached()) {
             send(stanza);
+            if (presumed.isCheckDue()) {
+                makeRoomIfSlowed();
+            }
             if (ackRequests.isSilent()) {
                 shared.wakeup().unread(session, stanza);
             } else if (session.hasCsiQueue()) {
@@ -175,6 +180,15 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             session.end(null);
         }
         return true;
+    }
+
+    private void makeRoomIfSlowed() {
+        if (session.isInputDelayed()
+                && isEnabled()
+                && !session.isDetached()
+                && presumed.makeRoom(replication.withheld())) {
+            replication.countsChanged();
+        }
     }
 
     private UnacknowledgedQueue.SentStanza sentNow(Stanza stanza, boolean copy, StanzaOrigin origin) {
@@ -259,17 +273,17 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public boolean hasAcknowledged(int count) {
-        return unacknowledged.acknowledged() - count >= 0;
+        return unacknowledged.acknowledged() - presumed.unconfirmed() - count >= 0;
     }
 
     @Override
     public boolean isQueueFull() {
-        return unacknowledged.size() >= limits.stanzas() || unacknowledged.bytes() >= limits.bytes();
+        return presumed.isFilledTo(4);
     }
 
     @Override
     public @Nullable StreamError acknowledged(int count) {
-        if (!unacknowledged.acknowledge(count)) {
+        if (!presumed.acknowledge(count)) {
             return tooHigh(count);
         }
         // A client can acknowledge stanzas that have not been sent yet because they are waiting for replication to the
@@ -277,6 +291,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         // counted.
         replication.releaseWithheld(unacknowledged.size());
         ackRequests.answered();
+        if (presumed.unconfirmed() > 0 && unacknowledged.size() == 0 && !session.isDetached()) {
+            ackRequests.request(); // No queued stanza would cause this request.
+        }
         replication.countsChanged();
         requestAckIfDue();
         session.writable();
@@ -395,6 +412,10 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             replication.start();
         }
         StreamError error = acknowledged(acknowledged);
+        if (acknowledged - unacknowledged.acknowledged() < 0) {
+            // The client lacks stanzas that cannot be resent; see PresumedAcknowledgements.
+            return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, handled());
+        }
         return error == null ? null : new ResumeResult.Broken(error);
     }
 
@@ -440,11 +461,13 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     public void releaseQueue() {
         if (session.lifecycle().ownership() == SessionLifecycle.Ownership.MOVED) {
             replication.discardWithheld();
+            presumed.drain();
             unacknowledged.drain();
             replication.drainBuffered();
             return;
         }
-        List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
+        List<UnacknowledgedQueue.SentStanza> left = presumed.drain();
+        left.addAll(unacknowledged.drain());
         left.addAll(replication.drainBuffered());
         if (awaitingBinding != null && isBinding()) {
             session.stream().takeQueuedStanzas(); // The client may bind again on the same stream.
@@ -472,6 +495,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             awaitingBinding = null;
         }
         inbound.sendPartialAckIfOverdue();
+        makeRoomIfSlowed();
         replication.tick();
     }
 

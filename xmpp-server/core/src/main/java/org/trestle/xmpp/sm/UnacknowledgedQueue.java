@@ -44,6 +44,12 @@ public final class UnacknowledgedQueue {
             return new SentStanza(stanza, copy, Instant.EPOCH, 0);
         }
 
+        /** Returns whether the stanza is a request, or a message that does not come from a room. */
+        boolean isReroutable() {
+            return (stanza instanceof Message message && message.type() != Message.Type.GROUPCHAT)
+                    || (stanza instanceof Iq iq && iq.isRequest());
+        }
+
         public boolean isFromLog() {
             return position == 0 && at.equals(Instant.EPOCH);
         }
@@ -102,11 +108,13 @@ public final class UnacknowledgedQueue {
         }
     }
 
-    /** Returns whether the queue has a request, or a message that does not come from a room. */
+    SentStanza oldest() {
+        return queue.element();
+    }
+
     boolean hasReroutableStanza() {
         for (SentStanza sent : queue) {
-            if ((sent.stanza() instanceof Message message && message.type() != Message.Type.GROUPCHAT)
-                    || (sent.stanza() instanceof Iq iq && iq.isRequest())) {
+            if (sent.isReroutable()) {
                 return true;
             }
         }

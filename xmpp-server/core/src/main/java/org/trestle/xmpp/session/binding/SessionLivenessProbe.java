@@ -58,7 +58,8 @@ final class SessionLivenessProbe {
             context.timers()
                     .after(
                             RESPONSE_TIMEOUT,
-                            () -> session.onLoop(() -> alive.complete(session.hasReceivedSince(pingedAtNanos))));
+                            () -> session.onLoop(() -> alive.complete(
+                                    session.hasReceivedSince(pingedAtNanos) || session.isInputDelayed())));
         });
         return alive;
     }

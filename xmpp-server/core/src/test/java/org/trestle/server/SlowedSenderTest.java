@@ -1,0 +1,88 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+
+/** Bob is paused, so the server does not see his acknowledgements, although he reads all his stanzas. */
+final class SlowedSenderTest extends ReplicatedClusterFixture {
+    private static final int LARGE_STANZAS = 200;
+
+    private String pauseBob() throws Exception {
+        String id = enabled(bob);
+        bob.readsSlowly = true;
+        bob.loop
+                .submit(() -> bob.endpoint().pauseReadingUntil(new CompletableFuture<>()))
+                .get();
+        assertFalse(bob.reading());
+        return id;
+    }
+
+    /** Sends Bob twice as much as his queue holds. */
+    private void deliverRoomMessages() throws Exception {
+        String body = "x".repeat(2 * StreamManagementLimits.DEFAULT.bytes() / LARGE_STANZAS);
+        for (int i = 0; i < LARGE_STANZAS; i++) {
+            alice.message(Message.Type.GROUPCHAT, bob.jid.toString(), body);
+            bob.expectMessage(body);
+        }
+    }
+
+    @Test
+    void theQueueDoesNotOverflowAndLateAcknowledgementsAreValid() throws Exception {
+        pauseBob();
+        deliverRoomMessages();
+
+        assertNull(bob.acknowledge(2));
+        assertNotNull(bob.acknowledge(1));
+        assertNotNull(bob.acknowledge(LARGE_STANZAS + 1));
+        assertNull(bob.acknowledge(LARGE_STANZAS));
+        alice.expectNothing();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void theSessionResumesWithoutAGap(int node) throws Exception {
+        String id = pauseBob();
+        deliverRoomMessages();
+        alice.chat(bob.jid, "last");
+        bob.expectMessage("last");
+        bob.breakConnection();
+
+        resumed(bob, node, id, LARGE_STANZAS, 0).expectMessage("last");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aResumptionFailsIfThePresumedStanzasHaveNotArrived(int node) throws Exception {
+        String id = pauseBob();
+        deliverRoomMessages();
+        bob.breakConnection();
+
+        Peer fresh = new Peer(cluster.loop(), bob.jid.bare());
+        assertInstanceOf(ResumeResult.Failed.class, bob.resume(cluster.node(node), fresh, id, 1));
+        assertFalse(fresh.isEnded());
+    }
+
+    @Test
+    void aPresumedMessageThatIsStoredNowhereIsReturnedWhenTheSessionEnds() throws Exception {
+        pauseBob();
+        Peer carol = cluster.node(0).client("carol", "c");
+        carol.message(Message.Type.NORMAL, bob.jid.toString(), "only copy");
+        bob.expectMessage("only copy");
+        deliverRoomMessages();
+
+        bob.closeStream();
+
+        carol.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
+    }
+}
