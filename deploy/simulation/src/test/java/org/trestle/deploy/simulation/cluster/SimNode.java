@@ -48,6 +48,7 @@ import org.trestle.server.XmppServer;
 import org.trestle.store.Store;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.xmpp.endpoint.admission.OverloadReporter;
 
 /** A node, which keeps its log when its process ends. */
 public final class SimNode {
@@ -104,7 +105,9 @@ public final class SimNode {
         stopping = false;
         poweredOff = false;
         registry = new SimpleMeterRegistry();
-        registry.config().meterFilter(MeterFilter.denyUnless(id -> id.getName().equals(ResourceBudget.USED_METER)));
+        registry.config()
+                .meterFilter(MeterFilter.denyUnless(id -> id.getName().equals(ResourceBudget.USED_METER)
+                        || id.getName().equals(OverloadReporter.OVERLOADED_METER)));
         SimLoop loop = host.loops().get(0);
         host.control().runNow(() -> {
             timers = new ClusterClock(new SystemTimers(loop), savedTime);
@@ -295,6 +298,10 @@ public final class SimNode {
     /** Lets time pass for the node's record of presence alone, which costs far less than simulating an idle cluster. */
     public void agePresence(Duration time) {
         host.loops().get(0).execute(() -> server.tickPresence(time.toSeconds()));
+    }
+
+    public boolean reportsOverload() {
+        return registry.get(OverloadReporter.OVERLOADED_METER).gauge().value() > 0;
     }
 
     /** Returns the use of each budget that is not empty. */

@@ -86,6 +86,13 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         return term;
     }
 
+    /** Returns how often the current link has continued on another connection. */
+    int failovers() {
+        int[] count = {0};
+        host.control().runNow(() -> count[0] = link.status().failovers());
+        return count[0];
+    }
+
     public void start() {
         host.control().execute(() -> {
             hasExited = false;
