@@ -48,7 +48,9 @@ final class QuickstartSitesIT {
 
         String started = quickstart("--detach", "--sites");
         assertContains("5 of 5 up", started);
-        assertContains("(?s)bridge status.*bridge1.*bridge2", started);
+        assertContains(
+                "(?s)bridge status.*bridge1.*bridge2",
+                Files.readString(root.resolve("deploy/target/quickstart/transcript")));
         assertContains("edge1 at 127.0.0.6", started);
 
         String timeline = quickstart("--failover");

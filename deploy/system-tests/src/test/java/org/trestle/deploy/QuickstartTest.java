@@ -140,6 +140,30 @@ final class QuickstartTest {
                 () -> processes.stream().noneMatch(ProcessHandle::isAlive));
     }
 
+    @Test
+    void showsTheProgressAndKeepsTheDetailsInATranscript() throws Exception {
+        program(
+                root.resolve("deploy/target/trestle/bin/xmpp"),
+                ALONE.replace("'FAILURE: nobody is there'; exit 1", "detail; echo joined"));
+        Files.delete(root.resolve("deploy/target/build.properties"));
+        program(root.resolve("bin/mvn"), "#!/bin/sh\necho '[INFO] Building Trestle: base 1.2.0   [2/22]'; echo detail");
+        Path file = root.resolve("output");
+        ProcessBuilder quickstart =
+                new ProcessBuilder(script.toString(), "--dir", data.toString(), "--base-port", "47152", "--detach");
+        quickstart.environment().put("PATH", root.resolve("bin") + ":" + System.getenv("PATH"));
+        int status = quickstart
+                .redirectErrorStream(true)
+                .redirectOutput(file.toFile())
+                .start()
+                .waitFor();
+
+        String output = Files.readString(file);
+        assertEquals(0, status, output);
+        assertTrue(output.matches("(?s)Building.*\\[2/22] base\n.*joined.*joined.*State: .*--failover.*"), output);
+        assertFalse(output.contains("detail") || output.contains("user add"), output);
+        assertTrue(Files.readString(data.resolve("transcript")).matches("(?s).*detail.*detail\njoined.*user add.*"));
+    }
+
     /** After a reboot, the ID in a PID file can belong to any process, including a node of another quickstart. */
     @Test
     void leavesTheNodeOfAnotherDirectoryAlone() throws Exception {
