@@ -11,7 +11,7 @@
       <excludes>
         <exclude>bin/**</exclude>
         <exclude>lib/prepare</exclude>
-        <exclude>lib/*.jsa</exclude>
+        <exclude>lib/*.jsa*</exclude>
         <exclude>lib/node.aot*</exclude>
       </excludes>
       <fileMode>0644</fileMode>

@@ -15,6 +15,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the arguments that the {@code trestle} launcher passes to Java, using a stub that prints them. */
 final class LauncherArgumentsTest {
@@ -70,13 +72,14 @@ final class LauncherArgumentsTest {
         assertEquals("TurnMain|--config|x", runs("--config", "x", "turn"));
     }
 
-    @Test
-    void aNodeUsesOnlyACacheThatItsJavaAndLibrariesHaveCreated() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"AOTCache, node.aot", "SharedArchiveFile, classes.jsa"})
+    void aNodeUsesOnlyACacheThatItsJavaAndLibrariesHaveCreated(String option, String file) throws Exception {
         Path lib = Files.createDirectories(home.toRealPath().resolve("lib"));
-        String cache = "-XX:AOTCache=" + lib.resolve("node.aot");
+        String cache = "-XX:" + option + "=" + Files.createFile(lib.resolve(file));
         String compactHeaders = "-XX:+UseCompactObjectHeaders";
         Files.writeString(lib.resolve("core.jar"), "classes");
-        Files.writeString(lib.resolve("prepare"), "echo \"$4\" >\"$1/lib/node.aot.origin\"");
+        Files.writeString(lib.resolve("prepare"), "echo \"$4\" >\"$1/lib/" + file + ".origin\"");
         Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"25.0.3\"\n");
         assertFalse(javaArguments("run").contains(cache));
 

@@ -78,21 +78,14 @@ public final class NodeProcess {
 
     /**
      * Creates the class data archive, which saves two CPU seconds in each of over a hundred starts. A lock serializes
-     * concurrent tests. The archive is created again when the libraries have changed, because Java recognizes them only
-     * by their size and time, and the build gives them a fixed time.
+     * concurrent tests.
      */
     private static Path prepared(Path distribution) {
         Path lock = distribution.resolveSibling("prepare.lock");
-        Path origin = distribution.resolveSibling("prepare.origin");
         try (FileChannel file = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock held = file.lock()) {
-            String libraries = Shell.run("sh", "-c", "cat \"$0\"/lib/*.jar | cksum", distribution.toString());
-            boolean isCurrent = Files.exists(distribution.resolve("lib/classes.jsa"))
-                    && Files.exists(origin)
-                    && Files.readString(origin).equals(libraries);
-            if (held.isValid() && !isCurrent) {
-                Shell.run(distribution.resolve("bin/trestle").toString(), "prepare");
-                Files.writeString(origin, libraries);
+            if (held.isValid()) {
+                Shell.run(distribution.resolve("bin/trestle").toString(), "prepare", "--quick", "--if-outdated");
             }
         } catch (IOException | InterruptedException failed) {
             throw new AssertionError("trestle prepare: " + failed.getMessage(), failed);
