@@ -70,14 +70,14 @@
               <name>trestle</name>
               <skipPOMs>false</skipPOMs>
               <deb>${project.build.directory}/trestle_${project.version}_all.deb</deb>
-              <controlDir>${project.basedir}/src/package/control</controlDir>
+              <controlDir>${project.build.directory}/control</controlDir>
               <attach>false</attach>
               <compression>gzip</compression>
               <dataSet>
                 <data>
                   <src>${project.build.directory}/trestle</src>
                   <type>directory</type>
-                  <excludes>bin/**,share/**,lib/prepare,lib/*.jsa,lib/node.aot*,conf/trestle.conf</excludes>
+                  <excludes>bin/**,share/**,lib/prepare,lib/*.jsa*,lib/node.aot*,conf/trestle.conf</excludes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/lib/trestle</prefix>
@@ -176,6 +176,20 @@
             </configuration>
           </execution>
           <execution>
+            <id>debian-revision</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>-c</argument>
+                <argument>cp -R src/package/control target/ &amp;&amp; sed -i "s/@revision@/$(src/package/revision ..)/" target/control/control</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
             <id>manual</id>
             <phase>prepare-package</phase>
             <goals>
@@ -186,6 +200,29 @@
               <arguments>
                 <argument>${project.build.directory}/share</argument>
               </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Writes the third-party notices, and fails for a library whose license needs a notice that the template lacks. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+        <version>${license.plugin.version}</version>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>add-third-party</goal>
+            </goals>
+            <configuration>
+              <acceptPomPackaging>true</acceptPomPackaging>
+              <force>true</force>
+              <excludedScopes>test,provided</excludedScopes>
+              <excludedGroups>org\.trestle</excludedGroups>
+              <fileTemplate>${project.basedir}/src/package/copyright.ftl</fileTemplate>
+              <outputDirectory>${project.build.directory}/share/doc/trestle</outputDirectory>
+              <thirdPartyFilename>copyright</thirdPartyFilename>
             </configuration>
           </execution>
         </executions>

@@ -139,6 +139,12 @@
       <outputDirectory>.</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${project.build.directory}/share/doc/trestle/copyright</source>
+      <outputDirectory>.</outputDirectory>
+      <destName>THIRD-PARTY-NOTICES</destName>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>

@@ -88,6 +88,22 @@ final class CheckoutScriptsTest {
                 build(unpacked).text());
     }
 
+    @Test
+    void eachCommitGivesThePackageAHigherRevision() throws Exception {
+        String previous = "1.2.3";
+        for (int i = 0; i < 3; i++) {
+            git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--allow-empty", "-m", "next");
+            String version = "1.2.3-"
+                    + Shell.run("src/package/revision", checkout.toString()).strip();
+            assertEquals(
+                    0,
+                    Shell.tryRun("dpkg", "--compare-versions", previous, "lt", version)
+                            .exit(),
+                    version);
+            previous = version;
+        }
+    }
+
     private static BuildInfo build(Path sources) throws Exception {
         Path file = sources.resolve("lib/build.properties");
         Shell.run(

@@ -92,7 +92,7 @@ final class PlaybookIT {
 
         assertRestartsInTurn("the upgrade", () -> onAll("dpkg -i " + debian.getFileName()));
         assertAllRun(
-                Shell.run("dpkg-deb", "--field", debian.toString(), "Version").strip());
+                Shell.run("dpkg-deb", "--field", debian.toString(), "Version").split("-")[0]);
         assertRestartsInTurn("the restart", () -> onAll("systemctl restart trestle"));
         assertRestartsInTurn("the playbook's new configuration", () -> example.run(debian));
         traffic.assertAllDelivered();
