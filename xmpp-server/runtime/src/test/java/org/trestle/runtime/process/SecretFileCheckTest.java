@@ -24,9 +24,9 @@ final class SecretFileCheckTest {
                         + "\"",
                 SecretFileCheck.warning(file));
         assertEquals(
-                "every user of this host can read " + file + ", which contains passwords; run \"chown nobody " + file
-                        + " && chmod o-r " + file + "\"",
-                SecretFileCheck.warning(file, "nobody"));
+                "every user of this host can read " + file + ", which contains passwords; run \"chown another-user "
+                        + file + " && chmod o-r " + file + "\"",
+                SecretFileCheck.warning(file, "another-user"));
         assertNull(SecretFileCheck.warning(directory.resolve("none")));
     }
 }
