@@ -88,6 +88,7 @@
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
     <jdeb.version>1.15</jdeb.version>
     <exec.plugin.version>3.6.4</exec.plugin.version>
+    <license.plugin.version>2.7.0</license.plugin.version>
     <cyclonedx.plugin.version>2.9.3</cyclonedx.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
@@ -97,6 +98,9 @@
     <!-- With -Donly=MODULE, the modules below that one are compiled, but not tested. -->
     <unit.skip>${skipTests}</unit.skip>
     <it.excludedGroups>extended</it.excludedGroups>
+    <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. The XML reports have only that of failed tests. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <enableOutErrElements>false</enableOutErrElements>
     <!-- With more test JVMs than cores, tests miss their deadlines because of each other. -->
     <test.forks>1C</test.forks>
     <it.forks>${test.forks}</it.forks>
@@ -313,6 +317,11 @@
         <artifactId>atomix-raft</artifactId>
         <version>${atomix.version}</version>
         <exclusions>
+          <!-- Only the unused ClasspathScanningPrimitiveTypeRegistry needs it. -->
+          <exclusion>
+            <groupId>io.github.classgraph</groupId>
+            <artifactId>classgraph</artifactId>
+          </exclusion>
           <exclusion>
             <groupId>io.netty</groupId>
             <artifactId>*</artifactId>
@@ -338,11 +347,6 @@
         <groupId>com.esotericsoftware</groupId>
         <artifactId>kryo</artifactId>
         <version>4.0.3</version>
-      </dependency>
-      <dependency>
-        <groupId>io.github.classgraph</groupId>
-        <artifactId>classgraph</artifactId>
-        <version>4.8.199</version>
       </dependency>
       <dependency>
         <groupId>com.typesafe</groupId>
@@ -712,6 +716,9 @@
                 <requireJavaVersion>
                   <version>[17,)</version>
                 </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>[3.6.3,)</version>
+                </requireMavenVersion>
                 <bannedDependencies>
                   <excludes>
                     <exclude>org.projectlombok:*</exclude>

@@ -1,6 +1,9 @@
 package org.trestle.testing;
 
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -31,7 +34,8 @@ public final class SkipPolicy implements TestExecutionExceptionHandler, Lifecycl
         if (new SkipPolicy().judge(new TestAbortedException(reason), List.of(part)) instanceof AssertionError failure) {
             throw failure;
         }
-        System.out.println("SKIPPED: " + part + ": " + reason);
+        // Maven sends System.out and System.err to a file, but prints what the process itself writes.
+        new PrintStream(new FileOutputStream(FileDescriptor.err)).println("SKIPPED: " + part + ": " + reason);
     }
 
     /** Returns what should be thrown in place of the outcome of a test that is known by any of the names. */

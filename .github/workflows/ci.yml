@@ -1,0 +1,54 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 2 * * 0'
+
+permissions:
+  contents: read
+
+jobs:
+  # Every change runs ".ci/run" without a tier. The other tiers run weekly.
+  tiers:
+    runs-on: ubuntu-24.04
+    # The tests need Debian's packages, and create namespaces.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size 2g
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: ${{ fromJSON(github.event_name == 'schedule' && '["slow", "system", "browser", "release", "extended", "kubernetes"]' || '[""]') }}
+    steps:
+      - run: apt-get update && apt-get install -y git ca-certificates curl procps python3 openjdk-17-jdk-headless
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The upgrade tests build the earlier releases.
+      - run: git config --global --add safe.directory "$PWD"
+      - if: matrix.tier
+        uses: mamba-org/setup-micromamba@v2
+      - if: matrix.tier == 'release' || matrix.tier == 'extended' || matrix.tier == 'kubernetes'
+        uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - run: .ci/run ${{ matrix.tier }}
+      - if: matrix.tier == 'release'
+        uses: anchore/scan-action@v6
+        with: {sbom: deploy/target/trestle.cdx.json, output-format: table}
+
+  platforms:
+    runs-on: ${{ matrix.host }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {host: ubuntu-24.04, java: 21}
+          - {host: ubuntu-24.04, java: 25}
+          - {host: ubuntu-24.04-arm, java: 17}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: '${{ matrix.java }}', cache: maven}
+      - run: .ci/run default
