@@ -103,7 +103,8 @@ final class JanusProcessTest {
             assertEquals("exit status 0", janus.awaitExit(), output);
         }
         assertTrue(output.startsWith("core=0 environment=0 user="), output);
-        assertEquals(launcher.warning() == null, output.contains("user=65534."), output);
+        Object user = launcher.warning() == null ? 65534 : Files.getAttribute(prefix, "unix:uid");
+        assertTrue(output.contains("user=" + user + "."), output);
         assertTrue(output.contains("api_secret = \"new\"") && output.endsWith("libjanus_videoroom.so\n"), output);
         assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(prefix.resolve("data"))));
     }
