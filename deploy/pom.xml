@@ -23,6 +23,12 @@
       <groupId>org.trestle</groupId>
       <artifactId>xmpp-server</artifactId>
     </dependency>
+    <!-- With the parent's scope "test", the notices and the bill of materials would omit it. -->
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- "trestle prepare" trains a node with a load generator, which stays off the class path of the servers. -->
     <dependency>
       <groupId>org.trestle</groupId>
