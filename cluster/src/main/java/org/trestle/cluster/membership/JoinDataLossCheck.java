@@ -1,5 +1,6 @@
 package org.trestle.cluster.membership;
 
+import java.util.Map;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
 
 /**
@@ -23,18 +25,21 @@ import org.trestle.cluster.api.Tables;
  * needs only a few requests.
  */
 final class JoinDataLossCheck {
-    /**
-     * Tables of transient data, whose loss does not matter: users' last-seen times, which session is reading a
-     * user's offline messages, and the counters of calls.
-     */
-    private static final Set<String> TRANSIENT_TABLES =
-            Set.of("of-account.last-seen", "of-account.offline-taker", "call-totals");
+    /** Tables that backups contain, but that the nodes maintain themselves. A node that has left holds outdated copies. */
+    private static final Set<String> MAINTAINED_BY_NODES = Set.of(
+            "of-account.last-seen",
+            "of-account.revocations",
+            "of-account.correspondents",
+            "of-account.group-bookmarks",
+            "of-account.ldap-profile",
+            "of-account.oidc-grant",
+            "room-events");
 
-    /**
-     * The settings that a new node gives itself with its first domain. An upgraded cluster lacks them, which must not keep the
-     * node from joining it.
-     */
-    private static final Set<String> INITIAL_SETTINGS = Set.of("api.cisco_page_sizes");
+    /** The only live state that somebody has entered, and would miss. */
+    private static final Set<String> ENTERED_LIVE_STATE = Set.of("backup-schedule", "invitations", "store-database");
+
+    /** The keys of rows that nobody has entered: the setting that a new node gives itself, which an upgraded cluster lacks, and the results of backups. */
+private static final Map<String, Set<String>> GENERATED_ROWS = Map.of("settings", Set.of("api.cisco_page_sizes"), "backup-schedule", Set.of("state"));
 
     /**
      * The tables of operator accounts. Only the keys (account names) of their rows are compared with the cluster's
@@ -61,17 +66,17 @@ final class JoinDataLossCheck {
     CompletionStage<JoinDataLossReport> run(Tables tables, Iterable<String> names) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (String name : names) {
-            if (isCompared(name)) {
+            if (isCompared(tables, name)) {
                 done = done.thenCompose(before -> table(name, enteredRows(tables, name)));
             }
         }
         return done.thenApply(all -> losses);
     }
 
-    private static boolean isCompared(String table) {
-        return !table.equals(MembershipMetadataTable.TABLE)
-                && !table.startsWith(".")
-                && !TRANSIENT_TABLES.contains(table);
+    private static boolean isCompared(Tables tables, String table) {
+        return !table.startsWith(".")
+                && !MAINTAINED_BY_NODES.contains(table)
+                && (tables.catalog().kindOf(table) != TableKind.LIVE_STATE || ENTERED_LIVE_STATE.contains(table));
     }
 
     /** Returns a digest of everything that a join could lose, or an empty string if there is nothing. */
@@ -79,7 +84,7 @@ final class JoinDataLossCheck {
         MessageDigest digest = Digests.sha256();
         boolean hasData = false;
         for (String name : new TreeSet<>(names)) {
-            List<Row> rows = isCompared(name) ? enteredRows(tables, name) : List.of();
+            List<Row> rows = isCompared(tables, name) ? enteredRows(tables, name) : List.of();
             if (!rows.isEmpty()) {
                 hasData = true;
                 digest.update(name.getBytes(StandardCharsets.UTF_8));
@@ -100,11 +105,8 @@ final class JoinDataLossCheck {
 
     private static List<Row> enteredRows(Tables tables, String name) {
         List<Row> rows = tables.rows(name);
-        return name.equals("settings")
-                ? rows.stream()
-                        .filter(row -> !INITIAL_SETTINGS.contains(row.key()))
-                        .toList()
-                : rows;
+        Set<String> generated = GENERATED_ROWS.getOrDefault(name, Set.of());
+return generated.isEmpty() ? rows : rows.stream().filter(row -> !generated.contains(row.key())).toList();
     }
 
     /**

@@ -64,8 +64,15 @@ final class JoinDataLossCheckTest {
         return comparison
                 .run(
                         own,
-                        new ArrayList<>(
-                                List.of("users", ".keys", "cluster", "of-account.last-seen", "operators", "settings")))
+                        new ArrayList<>(List.of(
+                                "users",
+                                ".keys",
+                                "cluster",
+                                "of-account.last-seen",
+                                "operators",
+                                "settings",
+                                "connector-leases",
+                                "store-database")))
                 .toCompletableFuture()
                 .join()
                 .toString();
@@ -87,11 +94,13 @@ final class JoinDataLossCheckTest {
     }
 
     @Test
-    void lastSeenTimesAreIgnored() {
+    void internalRowsAreIgnored() {
         own.commit(Change.of()
                 .put("of-account.last-seen", "user000001@example.com", bytes("yesterday"))
+                .put("connector-leases", "cb1", bytes("held"))
+                .put("store-database", "url", bytes("entered"))
                 .build());
-        assertEquals("", losses(false));
+        assertEquals("1 of store-database (url)", losses(false));
     }
 
     @Test
