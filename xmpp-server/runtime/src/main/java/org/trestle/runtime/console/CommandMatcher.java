@@ -15,6 +15,16 @@ public final class CommandMatcher {
     /** Abbreviations that keep their meaning although another command word begins with them too, because runbooks use them. */
     private static final Map<String, String> ESTABLISHED = Map.of("cl", "cluster");
 
+    /** What replaces the command families of Cisco Meeting Server that Trestle lacks. */
+    private static final Map<String, String> EQUIVALENTS = Map.of(
+            "callbridge",
+                    "a call bridge is a separate program: \"xmpp callbridge add <name>\" admits one, \"xmpp callbridge status\" shows it, and \"bridge init\" sets up the included one",
+            "webbridge",
+                    "every node serves the join page at /join on its HTTPS port: \"space policy\" shows its address and rules, and \"xmpp certs\" installs its certificate",
+            "license", "Trestle needs no license or activation; \"xmpp status\" shows whether the node serves",
+            "database",
+                    "the nodes replicate their data themselves; see \"xmpp cluster status\" and \"xmpp store status\"");
+
     private final List<ConsoleCommand<?>> commands;
 
     public CommandMatcher(List<ConsoleCommand<?>> commands) {
@@ -113,6 +123,10 @@ public final class CommandMatcher {
                     "\"" + before + "\" needs a subcommand: " + SpellingSuggestions.alternatives(known));
         }
         String word = typed.get(depth);
+        String equivalent = depth == 0 ? EQUIVALENTS.get(word.toLowerCase(Locale.ROOT)) : null;
+        if (equivalent != null) {
+            return new ConsoleException("unknown command \"" + word + "\"; " + equivalent);
+        }
         List<String> suggestions = before.isEmpty() ? withFirstWordOmitted(word) : List.of();
         if (suggestions.isEmpty()) {
             suggestions = SpellingSuggestions.similar(word, known);
