@@ -141,6 +141,10 @@ final class ApiV1Test {
                 String place = answer.headers().firstValue("location").orElse("");
                 id = place.isEmpty() ? id : place.substring(place.lastIndexOf('/') + 1);
                 String shown = answer.statusCode() + "\n" + (place.isEmpty() ? "" : "Location: " + place + "\n")
+                        + answer.headers()
+                                .firstValue("x-trestle-note")
+                                .map(note -> "X-Trestle-Note: " + note + "\n")
+                                .orElse("")
                         + answer.body() + (answer.body().isEmpty() ? "" : "\n");
                 actual.append(shown.replace(id, "ID")
                                 .replace(">" + port + "<", ">PORT<")

@@ -106,9 +106,14 @@ public enum ApiV1Operation {
 
     LIST_TURN_SERVERS(
             "GET", "turnServers", "lists the external TURN servers; the filter matches the addresses", paging()),
-    CREATE_TURN_SERVER("POST", "turnServers", "adds an external TURN server", turnServerFields()),
+    CREATE_TURN_SERVER(
+            "POST", "turnServers", "adds an external TURN server; " + TurnServersResource.NO_SCOPE, turnServerFields()),
     GET_TURN_SERVER("GET", "turnServers/{id}", "shows an external TURN server without its password and secret"),
-    UPDATE_TURN_SERVER("PUT", "turnServers/{id}", "changes an external TURN server", turnServerFields()),
+    UPDATE_TURN_SERVER(
+            "PUT",
+            "turnServers/{id}",
+            "changes an external TURN server; " + TurnServersResource.NO_SCOPE,
+            turnServerFields()),
     DELETE_TURN_SERVER("DELETE", "turnServers/{id}", "deletes an external TURN server"),
     GET_TURN_SERVER_STATUS("GET", "turnServers/{id}/status", "probes an external TURN server from this node"),
 
@@ -192,13 +197,17 @@ public enum ApiV1Operation {
         return onPath.stream()
                 .filter(each -> each.method.equals(method))
                 .findFirst()
+                // Published runbooks also change an object with POST.
+                .or(() -> onPath.stream()
+                        .filter(each -> method.equals("POST") && each.method.equals("PUT"))
+                        .findFirst())
                 .orElseThrow(() -> ApiV1Exception.wrongMethod(
                         method, onPath.stream().map(ApiV1Operation::method).collect(Collectors.joining(", "))));
     }
 
     /**
      * Returns whether the path segments match this operation. Case is ignored, because existing scripts write both
-     * {@code coSpaces} and {@code cospaces}.
+     * {@code coSpaces} and {@code cospaces}. Before an ID, the collection may be in the singular.
      */
     private boolean matches(List<String> segments) {
         List<String> pattern = List.of(subPath.split("/"));
@@ -206,7 +215,8 @@ public enum ApiV1Operation {
             return false;
         }
         for (int i = 0; i < pattern.size(); i++) {
-            if (!pattern.get(i).startsWith("{") && !pattern.get(i).equalsIgnoreCase(segments.get(i))) {
+            boolean singular = i == 0 && subPath.contains(ID) && pattern.get(0).equalsIgnoreCase(segments.get(0) + "s");
+            if (!pattern.get(i).startsWith("{") && !singular && !pattern.get(i).equalsIgnoreCase(segments.get(i))) {
                 return false;
             }
         }

@@ -20,6 +20,8 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code turnServers} resource, which manages external TURN servers. */
 final class TurnServersResource {
+    static final String NO_SCOPE = "callBridge and callBridgeGroup are stored but have no effect";
+
     private static final String NAME = "turnServers";
 
     private final ExternalTurnServerStore relays;
@@ -31,7 +33,8 @@ final class TurnServersResource {
     }
 
     HttpRouteResponse get(ApiV1Request request) throws ApiV1Exception {
-        return XmlResponses.ok(details(existing(request)));
+        ExternalTurnServer relay = existing(request);
+        return noteScope(XmlResponses.ok(details(relay)), relay.values());
     }
 
     HttpRouteResponse status(ApiV1Request request) throws ApiV1Exception {
@@ -46,7 +49,13 @@ final class TurnServersResource {
         after.putAll(changes);
         requireAddress(after);
         done(relays.change(relay.id(), changes));
-        return XmlResponses.done();
+        return noteScope(XmlResponses.done(), after);
+    }
+
+    /** Clients get their relays from the cluster, not from a bridge. The note is a header, because scripts expect these bodies. */
+    private static HttpRouteResponse noteScope(HttpRouteResponse response, Map<Field, String> values) {
+        String scope = values.getOrDefault(Field.CALL_BRIDGE, "") + values.getOrDefault(Field.CALL_BRIDGE_GROUP, "");
+        return scope.isEmpty() ? response : response.with("X-Trestle-Note", NO_SCOPE);
     }
 
     HttpRouteResponse delete(ApiV1Request request) throws ApiV1Exception, ConsoleException {
@@ -79,7 +88,7 @@ final class TurnServersResource {
         values.values().removeIf(String::isEmpty);
         requireAddress(values);
         ExternalTurnServer relay = done(relays.add(values));
-        return XmlResponses.created(NAME, relay.id());
+        return noteScope(XmlResponses.created(NAME, relay.id()), values);
     }
 
     /**
