@@ -41,6 +41,7 @@ final class FakeTurn implements TurnAdminOperations {
     private final RelayEventLogger journal = new RelayEventLogger(NOW::toEpochMilli);
     int allocations;
     private RelayUsage usage = RelayUsage.NONE;
+    private List<AllocationView> views = List.of();
     private Duration wait = Duration.ZERO;
     private boolean draining;
 
@@ -128,6 +129,11 @@ final class FakeTurn implements TurnAdminOperations {
     }
 
     @Override
+    public List<AllocationView> allocations() {
+        return views;
+    }
+
+    @Override
     public RelayUsage usage() {
         return usage;
     }
@@ -145,19 +151,20 @@ final class FakeTurn implements TurnAdminOperations {
                 Map.of(RelayRefusal.UNKNOWN_USER, 1L),
                 Map.of(DropReason.NO_PERMISSION, 7L));
         FiveTuple client = new FiveTuple(address("198.51.100.7"), address("10.61.7.1"), Transport.UDP);
-        journal.opened(new AllocationView(
+        views = List.of(new AllocationView(
                 1,
                 client,
                 "1795318200:alice@example.com",
                 "alice@example.com",
                 "epoch 2",
-                List.of(),
+                List.of(address("10.61.7.1")),
                 false,
                 0,
                 600,
-                0,
+                List.of(address("203.0.113.9").ip(), address("2001:db8::9").ip()),
                 0,
                 new AllocationView.Counts(10, 1200, 20, 2400, 0)));
+        views.forEach(journal::opened);
         journal.refused(client, "eve", RelayRefusal.UNKNOWN_USER, "");
         journal.refused(client, null, RelayRefusal.BAD_REQUEST, "an attribute is too long");
     }

@@ -190,7 +190,7 @@ public final class Allocation {
                 isTcp(),
                 openedAtMillis,
                 Math.max(0, (expiresAt - now) / 1_000_000_000L),
-                permissions.alive(now),
+                permissions.peers(now),
                 channels.alive(now),
                 new AllocationView.Counts(packetsToPeer, bytesToPeer, packetsToClient, bytesToClient, packetsDropped));
     }

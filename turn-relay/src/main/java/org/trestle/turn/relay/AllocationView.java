@@ -1,5 +1,6 @@
 package org.trestle.turn.relay;
 
+import java.net.InetAddress;
 import java.util.List;
 import org.trestle.base.address.TransportAddress;
 
@@ -15,7 +16,7 @@ import org.trestle.base.address.TransportAddress;
  * @param tcp whether it uses TCP to the peer (RFC 6062)
  * @param openedAtMillis the creation time by the wall clock
  * @param secondsLeft the remaining lifetime
- * @param permissions the number of unexpired permissions
+ * @param peers the addresses of the unexpired permissions
  * @param channels the number of unexpired channel bindings
  * @param counts the packets and bytes so far
  */
@@ -29,7 +30,7 @@ public record AllocationView(
         boolean tcp,
         long openedAtMillis,
         long secondsLeft,
-        int permissions,
+        List<InetAddress> peers,
         int channels,
         Counts counts) {
 

@@ -11,6 +11,7 @@ final class Permission {
 
     final long high;
     final long low;
+    final InetAddress address;
     /**
      * Whether the {@link PeerPolicy} denies some ports of this peer address, so that the port of each packet must be
      * checked.
@@ -35,6 +36,7 @@ final class Permission {
     Permission(long high, long low, boolean dependsOnPort) {
         this.high = high;
         this.low = low;
+        this.address = TransportAddress.ip(high, low);
         this.dependsOnPort = dependsOnPort;
     }
 
@@ -53,8 +55,7 @@ final class Permission {
     InetSocketAddress at(int port) {
         InetSocketAddress found = last;
         if (found == null || found.getPort() != port) {
-            InetAddress ip = found == null ? TransportAddress.ip(high, low) : found.getAddress();
-            found = new InetSocketAddress(ip, port);
+            found = new InetSocketAddress(address, port);
             last = found;
         }
         return found;

@@ -1,5 +1,8 @@
 package org.trestle.turn.relay;
 
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,13 +18,15 @@ final class PermissionTable {
         return size;
     }
 
-    /** Returns the number of unexpired permissions. */
-    int alive(long now) {
-        int alive = 0;
+    /** Returns the addresses of the unexpired permissions. */
+    List<InetAddress> peers(long now) {
+        List<InetAddress> peers = new ArrayList<>(size);
         for (Permission permission : table) {
-            alive += permission != null && permission.isAlive(now) ? 1 : 0;
+            if (permission != null && permission.isAlive(now)) {
+                peers.add(permission.address);
+            }
         }
-        return alive;
+        return peers;
     }
 
     /** Returns the permission for this address, even if it has expired. */

@@ -9,6 +9,7 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
+import org.trestle.turn.relay.AllocationView;
 
 /**
  * The interface through which commands inspect and control the node's TURN relay. Settings are stored in the node's
@@ -57,6 +58,9 @@ public interface TurnAdminOperations {
 
     /** Returns the current usage statistics. */
     RelayUsage usage() throws ConsoleException;
+
+    /** Returns the current allocations. */
+    List<AllocationView> allocations() throws ConsoleException;
 
     /** Returns the cluster's relays and their availability, with this node's relay first. */
     List<ClusterRelayRegistry.KnownRelay> relays();

@@ -16,6 +16,7 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
@@ -90,10 +91,10 @@ public final class TurnCommands {
                         (commands, request) -> commands.show()),
                 CommandDefinition.readOnly(
                         "turn status",
-                        "",
-                        "shows the state and usage of this node's relay",
+                        "[--allocations] [--search TEXT] [--offset COUNT]",
+                        "shows the state and usage of this node's relay; --allocations: also 100 allocations with their peers and packets; --search: those of a user or address",
                         TurnStatus.FIELDS,
-                        (commands, request) -> commands.status()),
+                        TurnCommands::status),
                 CommandDefinition.readOnly(
                         "turn refusals",
                         "",
@@ -137,11 +138,16 @@ public final class TurnCommands {
         return new TurnConfigView(turn.enabled(), turn.realm(), turn.shared().credentials(), turn.status());
     }
 
-    private TurnStatus status() throws ConsoleException {
+    private TurnStatus status(ConsoleRequest request) throws ConsoleException {
+        TurnStatus.Allocations listed =
+                request.has("--allocations") || request.has("--search") || request.has("--offset")
+                        ? TurnStatus.Allocations.matching(
+                                turn.allocations(), PageOptions.search(request), PageOptions.offset(request))
+                        : null;
         RelayStatus now = turn.status();
         Map<String, RelayRejectionCount> refused = RelayRejectionCount.of(turn.usage());
         return new TurnStatus(
-                now, turn.usage(), List.copyOf(refused.values()), turn.journal().keys());
+                now, turn.usage(), List.copyOf(refused.values()), turn.journal().keys(), listed);
     }
 
     private List<KnownRelay> relays(ConsoleRequest request) {

@@ -39,6 +39,7 @@ import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.net.RelayServer;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
+import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.Transport;
 
@@ -224,14 +225,17 @@ public final class TurnService implements TurnAdminOperations {
     }
 
     @Override
-    public List<Instant> allocationStartTimes() throws ConsoleException {
+    public List<AllocationView> allocations() throws ConsoleException {
         EmbeddedTurnRelay running = relay.relay();
-        return running == null
-                ? List.of()
-                : RelayLauncher.await(running.allocations()).stream()
-                        .map(view -> Instant.ofEpochMilli(view.openedAtMillis()))
-                        .sorted()
-                        .toList();
+        return running == null ? List.of() : RelayLauncher.await(running.allocations());
+    }
+
+    @Override
+    public List<Instant> allocationStartTimes() throws ConsoleException {
+        return allocations().stream()
+                .map(view -> Instant.ofEpochMilli(view.openedAtMillis()))
+                .sorted()
+                .toList();
     }
 
     @Override

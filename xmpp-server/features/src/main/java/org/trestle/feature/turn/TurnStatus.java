@@ -1,20 +1,44 @@
 package org.trestle.feature.turn;
 
+import com.google.common.net.InetAddresses;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.feature.turn.TurnAdminOperations.RelayStatus;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.PageOptions;
 import org.trestle.turn.journal.RelayEventLogger.KeyUse;
 import org.trestle.turn.journal.RelayUsage;
+import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.Transport;
 
 /** The output of {@code turn status}. */
 record TurnStatus(
-        RelayStatus relaying, RelayUsage usage, List<RelayRejectionCount> refusals, Map<String, KeyUse> keys) {
+        RelayStatus relaying,
+        RelayUsage usage,
+        List<RelayRejectionCount> refusals,
+        Map<String, KeyUse> keys,
+        @Nullable Allocations allocations) {
+    /** One page of the allocations, oldest first. */
+    record Allocations(List<AllocationView> items, int offset, int total) {
+        private static final int PAGE_SIZE = 100;
+
+        static Allocations matching(List<AllocationView> all, String text, int offset) {
+            List<AllocationView> found = all.stream()
+                    .filter(view -> text.isEmpty()
+                            || (view.account() + " " + view.client().client() + view.relayed() + peers(view))
+                                    .contains(text))
+                    .sorted(Comparator.comparingLong(AllocationView::id))
+                    .toList();
+            return new Allocations(found.stream().skip(offset).limit(PAGE_SIZE).toList(), offset, found.size());
+        }
+    }
+
     /** The maximum number of users in the text output. The JSON output contains all users. */
     private static final int MAX_USERS_SHOWN = 20;
 
@@ -40,11 +64,48 @@ record TurnStatus(
             .with("packetsToClients", OutputSchema.NUMBER, RelayUsage.User::packetsToClient)
             .with("bytesToClients", OutputSchema.NUMBER, RelayUsage.User::bytesToClient);
 
+    private static final OutputFields<AllocationView> ALLOCATION = OutputFields.<AllocationView>of()
+            .with("User", "user", OutputSchema.TEXT, AllocationView::account)
+            .with("Client", "client", OutputSchema.TEXT, view -> view.client().client())
+            .with(
+                    "Transport",
+                    "transport",
+                    OutputSchema.TEXT,
+                    view -> view.client().transport())
+            .with("Relay address", "relayed", OutputSchema.list(OutputSchema.TEXT), AllocationView::relayed)
+            .with("Peers", "peers", OutputSchema.list(OutputSchema.TEXT), TurnStatus::peers)
+            .with("Seconds left", "secondsLeft", OutputSchema.NUMBER, AllocationView::secondsLeft)
+            .with(
+                    "Packets to peers",
+                    "packetsToPeers",
+                    OutputSchema.NUMBER,
+                    view -> view.counts().packetsToPeer())
+            .with(
+                    "Packets to client",
+                    "packetsToClient",
+                    OutputSchema.NUMBER,
+                    view -> view.counts().packetsToClient())
+            .with(
+                    "Packets dropped",
+                    "packetsDropped",
+                    OutputSchema.NUMBER,
+                    view -> view.counts().packetsDropped());
+
+    private static final OutputFields<Allocations> ALLOCATIONS = OutputFields.<Allocations>of()
+            .with("items", OutputSchema.list(ALLOCATION), Allocations::items)
+            .with("offset", OutputSchema.NUMBER, Allocations::offset)
+            .with("total", OutputSchema.NUMBER, Allocations::total);
+
     static final OutputFields<TurnStatus> FIELDS = NUMBERS.with(
                     "users", OutputSchema.map(USER), now -> now.usage().users())
             .with("refused", OutputSchema.map(OutputSchema.NUMBER), TurnStatus::refused)
             .with("keys", OutputSchema.map(OutputSchema.NUMBER), TurnStatus::allocationsByKey)
+            .optional("allocations", ALLOCATIONS, TurnStatus::allocations)
             .withText(TurnStatus::text);
+
+    private static List<String> peers(AllocationView view) {
+        return view.peers().stream().map(InetAddresses::toAddrString).sorted().toList();
+    }
 
     private static OutputFields.Getter<TurnStatus, Number> of(Count count) {
         return now -> now.usage().count(count);
@@ -78,6 +139,9 @@ record TurnStatus(
                             .append(user.getValue().bytesToClient())
                             .append(" bytes\n"));
         }
+        if (usage.users().size() > MAX_USERS_SHOWN) {
+            text.append("  " + (usage.users().size() - MAX_USERS_SHOWN) + " more; --json lists all users\n");
+        }
         if (!keys.isEmpty()) {
             text.append("Allocations by key since the node started:\n");
             keys.forEach((label, use) -> text.append("  ")
@@ -95,6 +159,12 @@ record TurnStatus(
                     .append("  ")
                     .append(refusal.count())
                     .append('\n'));
+        }
+        if (allocations != null) {
+            text.append("Allocations: " + allocations.total() + "\n");
+            allocations.items().forEach(view -> text.append("***\n").append(ALLOCATION.text(view)));
+            text.append(PageOptions.continuation(
+                    allocations.offset(), allocations.items().size(), allocations.total()));
         }
         return text.toString();
     }

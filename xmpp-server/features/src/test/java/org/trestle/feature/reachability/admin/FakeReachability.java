@@ -145,7 +145,7 @@ public final class FakeReachability {
                 false,
                 0,
                 600,
-                0,
+                List.of(),
                 0,
                 new AllocationView.Counts(0, 0, 0, 0, 0)));
     }
