@@ -55,7 +55,7 @@ async function joinCall(t, roundTripMillis, prepare = () => undefined) {
     guest.ended = detail.reason;
     call.leave(true);
   });
-  prepare(server);
+  prepare(server, connections);
   client.start().then(() => call.enter());
   guest.startMillis = await guest.silenceWithin(5_000 + 30 * roundTripMillis);
   return guest;
@@ -220,6 +220,14 @@ test("leaving during a recovery opens nothing more", async (t) => {
   guest.call.leave(true);
   await guest.silenceWithin(30_000);
   assert.deepEqual([guest.openConnections(), guest.server.sockets.filter(({ readyState }) => readyState !== 3).length, guest.ended], [0, 0, ""]);
+});
+
+test("a page learns of another's failed media, and reports its own", async (t) => {
+  const guest = await joinCall(t, LAN, (_, connections) => setInterval(() => connections.forEach((connection) => { connection.isCut = true; }), LAN));
+  guest.server.send("presence", `type="unavailable" from="${guest.call.admission.call}/ann"`,
+    '<x xmlns="http://jabber.org/protocol/muc#user"/><media-failed xmlns="urn:trestle:calls:0"/>');
+  await guest.silenceWithin(45_000);
+  assert.deepEqual([guest.call.unreachable, guest.server.bridge.leaveCause], ["?", "media"]);
 });
 
 test("a slow computer reduces video step by step, and restores it ever more cautiously", (t) => {

@@ -142,6 +142,7 @@ class Bridge {
   #presence(presence) {
     const announce = (nickname, session, content = "") => this.server.send("presence", `from="${this.jid}/${nickname}"`,
       `<media ${CALLS} audio="on" video="nothing"/><participant ${CALLS} session="${session}">${content}</participant>`);
+    this.leaveCause = presence.getElementsByTagName("leave")[0]?.getAttribute("cause");
     if (!presence.getElementsByTagName("ticket").length) return;
     if (this.joinRefusal) return this.server.send("presence", `type="error" from="${this.jid}/bob"`, error(this.joinRefusal));
     this.endStay();

@@ -77,7 +77,7 @@ export class CallView {
   }
 
   #update() {
-    const {people, media, own, isWaiting, isExtended, locked, hand} = this.#call;
+    const {people, media, own, isWaiting, isExtended, locked, hand, unreachable} = this.#call;
     // A participant who is shown as muted stays silent even if its page keeps sending.
     this.#speakers.play([...(this.#sound.isHere ? people : [])].flatMap(([jid, {audible, sharesScreen}]) => {
       const {microphone, 'screen-audio': screenAudio} = media?.remote(jid)?.tracks ?? {};
@@ -89,8 +89,9 @@ export class CallView {
     this.#hand.setAttribute('aria-pressed', String(hand));
     if (this.#screen) this.#screen.hidden = isWaiting && !own.isSharing;
     this.#placeholder.hidden = people.size > 0 || own.isSharing;
-    fillIfChanged(this.#placeholder, isWaiting, () => (isWaiting ? [el('h2', {}, t('join.wait')), el('p', {}, t('join.wait.why'))]
-      : [el('h2', {}, t('join.alone')), el('p', {}, t('join.alone.why')), el('button', {class: 'button', type: 'button', onclick: this.#invite}, t('join.invite.title'))]));
+    const alone = unreachable ? 'join.unreachable' : 'join.alone';
+    fillIfChanged(this.#placeholder, [isWaiting, unreachable], () => (isWaiting ? [el('h2', {}, t('join.wait')), el('p', {}, t('join.wait.why'))]
+      : [el('h2', {}, t(alone, {name: unreachable})), el('p', {}, t(`${alone}.why`)), el('button', {class: 'button', type: 'button', onclick: this.#invite}, t('join.invite.title'))]));
     this.#showStatus();
     this.#showBanners();
     this.#panel.update();

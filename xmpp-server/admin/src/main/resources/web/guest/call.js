@@ -21,6 +21,8 @@ const PING_MILLIS = 1_000;
 const REJOIN_GRACE_MILLIS = 10_000;
 /** The call is given up if no participant has ever been reached for this long. */
 const MEDIA_TIMEOUT_MILLIS = 45_000;
+/** The causes of an end that mean that no media has connected. */
+const MEDIA_FAILURES = ['media', 'network', 'relay'];
 
 /**
  * @typedef {'mute' | 'mute-all' | 'remove' | 'lower-hand' | 'admit' | 'admit-all' | 'refuse' | 'promote' | 'demote' | 'lock' | 'unlock'
@@ -34,7 +36,7 @@ const elementOf = (event) => /** @type {CustomEvent<Element>} */ (event).detail;
 /** @param {Element} stanza */
 const conditionOf = (stanza) => stanza.getElementsByTagNameNS(CLIENT, 'error')[0]?.firstElementChild?.localName ?? '';
 
-/** Emits `change`, `muted`, `hand-lowered` and `video-reduced`, and `ended` with a {@link JoinError} when the call has ended for this participant. */
+/** Emits `change`, `muted`, `unreachable`, `hand-lowered` and `video-reduced`, and `ended` with a {@link JoinError} when the call has ended for this participant. */
 export class Call extends EventTarget {
   /** The other participants by their JID in the call. @type {Map<string, import('./participant.js').Person>} */
   people = new Map();
@@ -52,6 +54,9 @@ export class Call extends EventTarget {
   /** What the bridge offers beyond the protocol of earlier releases. @type {string[]} */
   features = [];
   health = assess(true, undefined, []);
+  /** The name of the participant who has left last, if that was because its media failed. */
+  unreachable = '';
+  #mediaFailed = false;
   #announcement;
   #report = new QualityReport();
   #mode = '';
@@ -90,6 +95,7 @@ export class Call extends EventTarget {
       renewed: () => this.#readdressPeople(),
       interrupted: () => this.#changed(),
       ended: (failure) => {
+        this.#mediaFailed = MEDIA_FAILURES.includes(failure.reason);
         this.dispatchEvent(new CustomEvent('ended', {detail: failure}));
         this.#entered();
       }});
@@ -254,7 +260,7 @@ export class Call extends EventTarget {
     this.#entered();
     this.media?.close();
     this.people.clear();
-    this.#sendUnavailable(final ? xml('leave', CALLS, {successor: successor || null}) : '');
+    this.#sendUnavailable(final ? xml('leave', CALLS, {successor: successor || null, cause: this.#mediaFailed ? 'media' : null}) : '');
     this.client.close();
   }
 
@@ -354,7 +360,9 @@ export class Call extends EventTarget {
       this.#named?.add(from);
       if (this.#isJoined) this.media?.participantChanged(from);
     } else if (deliberate) {
+      if (known) this.unreachable = presence.getElementsByTagNameNS(CALLS, 'media-failed').length ? known.name : '';
       this.#drop(from);
+      if (known && this.unreachable) this.#emit('unreachable');
     } else if (known) {
       Object.assign(known, {here: false, keepUntil: this.isSpace ? performance.now() + REJOIN_GRACE_MILLIS : 0});
     }

@@ -54,6 +54,7 @@ export function showNotices(call, alerts, isChatOpen, signal) {
     alerts.message(t('join.chat.new', {name}), isChatOpen());
     if (!isChatOpen()) announce(t('join.chat.from', {name, text}));
   }, {signal});
+  call.addEventListener('unreachable', () => toast(t('join.unreachable', {name: call.unreachable})), {signal});
   call.addEventListener('muted', () => toast(t('join.muted-by-moderator')), {signal});
   call.addEventListener('hand-lowered', () => toast(t('join.hand.lowered')), {signal});
   call.addEventListener('video-reduced', () => toast(t('join.video-reduced')), {signal});

@@ -63,7 +63,10 @@ public final class CallStanzaHandler {
             joining.computeIfPresent(from, (client, ticket) -> ticket.call().equals(to.local()) ? null : ticket);
             if (call != null && sender != null) {
                 Element leave = stanza.child("leave", CallProtocol.NAMESPACE);
-                call.leave(sender, sender.holdsSeat && leave == null ? Departure.SUSPENDED : Departure.LEFT);
+                Departure reason = leave != null && "media".equals(leave.attribute("cause"))
+                        ? Departure.MEDIA_FAILED
+                        : Departure.LEFT;
+                call.leave(sender, sender.holdsSeat && leave == null ? Departure.SUSPENDED : reason);
                 if (leave != null && sender.isModerator()) {
                     call.succession.handOver(leave.attribute("successor"));
                 }

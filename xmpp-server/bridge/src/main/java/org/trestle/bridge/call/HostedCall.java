@@ -39,6 +39,8 @@ public final class HostedCall {
     /** Why a session has ended, with the status code of XEP-0045 section 15.6 and the element that names the cause. */
     enum Departure {
         LEFT(null, null),
+        /** The client has given up, because its audio and video did not connect. */
+        MEDIA_FAILED(null, "media-failed"),
         /** The client has lost its session, or reloads its page. It keeps its seat. */
         SUSPENDED(null, null),
         REMOVED("307", null),

@@ -15,9 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
 import org.trestle.protocol.call.BridgeRates;
+import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
@@ -44,6 +46,23 @@ final class CallStanzaHandlerTest {
                 sent.stream().map(ScriptedCall::route).toList());
         assertFalse(sent.get(1).content().xml().contains("example.com"));
         assertFalse(sent.get(1).content().xml().contains("receipt"));
+    }
+
+    @Test
+    void theOthersLearnThatMediaHasFailed() {
+        call.join("owner");
+        call.join("bob");
+        Element leave = Element.of("leave", CallProtocol.NAMESPACE)
+                .attribute("cause", "media")
+                .build();
+        Stanza last = call.receive(Presence.of(
+                        Presence.Type.UNAVAILABLE,
+                        ScriptedCall.client("bob"),
+                        Jid.of("call@cb1.example.com/bob"),
+                        leave))
+                .get(1);
+        assertEquals("bob to owner", ScriptedCall.route(last));
+        assertTrue(last.content().xml().contains("<media-failed"), last::toString);
     }
 
     @Test
