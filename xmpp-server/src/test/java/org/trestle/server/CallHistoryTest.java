@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.history.CallHistoryCommands;
@@ -48,6 +50,7 @@ import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
 import org.trestle.store.ArchiveQuery;
+import org.trestle.store.replica.StoreLimits;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Tests the records of calls and their webhook on two nodes with real stores. The first node is the leader. */
@@ -97,9 +100,13 @@ final class CallHistoryTest {
 
     /** Runs a command on the second node, and returns its output. */
     private String run(String line) throws IOException {
+        return run(line, cluster.timers);
+    }
+
+    private String run(String line, Timers timers) throws IOException {
         RecordingTerminal recorder = new RecordingTerminal();
         CallHistoryCommands commands =
-                new CallHistoryCommands(stores, cluster.node(1).store, cluster.timers, new SecureRandom());
+                new CallHistoryCommands(stores, cluster.node(1).store, timers, new SecureRandom());
         new CommandDispatcher(CommandDefinition.bind(CallHistoryCommands.definitions(), commands))
                 .run(
                         new CommandLineInvocation("trestle", List.of(("call " + line).split(" "))),
@@ -344,6 +351,59 @@ final class CallHistoryTest {
                                     .formatHex(mac.doFinal(request.body().getBytes(StandardCharsets.UTF_8))),
                     request.signature());
         }
+    }
+
+    @Test
+    void aRefusingReceiverGetsItsPauseAndThenOneEvent() throws Exception {
+        run("webhook set " + receiver.url());
+        List<Instant> times = new CopyOnWriteArrayList<>();
+        receiver.beforeAnswer = () -> {
+            times.add(cluster.timers.now());
+            receiver.status = 204;
+        };
+        receiver.status = 429;
+        receiver.retryAfter = "200";
+        holdCall();
+        until(() -> received("type").size() == 6);
+        assertTrue(Duration.between(times.get(0), times.get(1)).toSeconds() >= 200, times::toString);
+        assertEquals(
+                List.of("callStarted"), values("type", receiver.requests.get(1).body()));
+    }
+
+    @Test
+    void anInterruptedCallBelongsToThePeriodInWhichItEnded() throws Exception {
+        LiveCall call = await(stores.calls().start(space.id()));
+        report(call, "Bob");
+        cluster.timers.advance(Duration.ofMinutes(10));
+        await(stores.calls().end(call));
+        until(() -> cluster.node(1).tables.size(CallEventQueue.TABLE) == 0);
+        String boundary = call.started().plusSeconds(60) + " --json";
+        assertEquals(List.of("interrupted"), values("reason", run("history list --until " + boundary)));
+        assertEquals(List.of("1"), values("records", run("history export a.csv --until " + boundary)));
+        assertEquals(List.of("0"), values("total", run("history participants --since " + boundary)));
+    }
+
+    @Test
+    void listsAndExportsSayWhatTheyLack() throws Exception {
+        holdCall();
+        assertEquals(List.of(), values("incomplete", run("history list --json")));
+
+        tasks.forEach(CallHistoryTasks::close);
+
+        LiveCall call = await(stores.calls().start(space.id()));
+        for (int events = 0; events <= CallEventQueue.MAX_EVENTS; events += 200) {
+            report(call, IntStream.rangeClosed(1, 100).mapToObj("x"::repeat).toArray(String[]::new));
+            report(call);
+            cluster.timers.advance(Duration.ofSeconds(1));
+        }
+        await(new StoreLimits(7, 400, 1, 0, 0).save(cluster.node(1).tables));
+        String output = run("history list --json");
+        assertTrue(output.matches("(?s).*\"incomplete\":.*quota.*10000 events are not stored.*were lost.*"), output);
+
+        ManualTimers later = new ManualTimers();
+        later.advance(Duration.ofDays(40));
+        output = run("history export a.csv --since 1970-01-02", later);
+        assertTrue(output.contains("only 30 days") && output.contains("only 7 days"), output);
     }
 
     @Test

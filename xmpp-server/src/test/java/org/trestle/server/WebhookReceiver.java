@@ -14,6 +14,7 @@ public final class WebhookReceiver implements AutoCloseable {
 
     final List<Request> requests = new CopyOnWriteArrayList<>();
     volatile int status = 204;
+    volatile String retryAfter = "";
 
     /** Runs before a request is answered. */
     volatile Runnable beforeAnswer = () -> {};
@@ -28,6 +29,7 @@ public final class WebhookReceiver implements AutoCloseable {
                     String.valueOf(exchange.getRequestHeaders().getFirst("X-Trestle-Signature")),
                     status);
             beforeAnswer.run();
+            exchange.getResponseHeaders().set("Retry-After", retryAfter);
             requests.add(request);
             exchange.sendResponseHeaders(request.status(), -1);
             exchange.close();

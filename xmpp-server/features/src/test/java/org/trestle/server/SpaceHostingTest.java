@@ -2,9 +2,11 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.feature.calls.SpaceFixture.await;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -13,8 +15,12 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.trestle.feature.calls.live.CallEvent;
+import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.calls.live.SilentCallCleaner;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
@@ -26,6 +32,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
 /** Tests the server's side of the call bridge protocol, with one scripted bridge on each of two nodes. */
+@Timeout(120)
 final class SpaceHostingTest {
     private static final String NS = " xmlns='" + CallProtocol.NAMESPACE + "'";
     private static final String HEARTBEAT = "<host" + NS + " instance='i' media='mesh' capacity='6'/>";
@@ -39,7 +46,7 @@ final class SpaceHostingTest {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(2);
+        cluster = new TestCluster(2).withReplication();
         spaces = new MeetingSpaceStore(cluster.node(0).tables, new SecureRandom());
         calls = new LiveCallStore(cluster.node(0), cluster.timers::now, new SecureRandom());
         space = await(spaces.add(
@@ -134,6 +141,54 @@ final class SpaceHostingTest {
         await(spaces.delete(space.id()));
         assertEquals(List.of(), hostedBy(first));
         assertEquals(List.of(), calls.list());
+    }
+
+    @Test
+    void anOutageIsNoTimeInACall() throws Exception {
+        LiveCall call = runForAMinute();
+        advance(Duration.ofMinutes(10));
+        hostedBy(cluster.node(1).component("cb3"));
+        assertNotEquals(call.id(), startCall().id());
+        assertEquals(List.of("PARTICIPANT_LEFT 60 true", "CALL_ENDED 60 true"), ends());
+    }
+
+    @Test
+    void aCallWithoutABridgeEndsWhenNobodyTriesToReturn() throws Exception {
+        LiveCall call = runForAMinute();
+        SilentCallCleaner cleaner =
+                new SilentCallCleaner(cluster.node(0), calls, cluster.timers, new SimpleMeterRegistry());
+        while (ends().isEmpty()) {
+            advance(Duration.ofSeconds(1));
+        }
+        for (int i = 0; i < 30; i++) {
+            await(calls.ensureHosted(call));
+            advance(Duration.ofSeconds(10));
+        }
+        assertEquals(List.of("PARTICIPANT_LEFT 60 true"), ends());
+        while (!calls.list().isEmpty()) {
+            advance(Duration.ofSeconds(1));
+        }
+        assertEquals(List.of("PARTICIPANT_LEFT 60 true", "CALL_ENDED 60 true"), ends());
+        cleaner.close();
+    }
+
+    private LiveCall runForAMinute() throws Exception {
+        LiveCall call = startCall();
+        ask(first, report(call));
+        advance(Duration.ofMinutes(1));
+        ask(first, HEARTBEAT.replace("/>", "><call id='" + call.id() + "'/></host>"));
+        while (calls.list().get(0).lastSeen().time().equals(call.started())) {
+            cluster.settleAll();
+        }
+        return call;
+    }
+
+    private List<String> ends() {
+        return CallEventQueue.oldest(cluster.node(0).tables, 10).stream()
+                .map(row -> CallEvent.decode(row.value()))
+                .filter(CallEvent::isEnd)
+                .map(event -> event.type() + " " + event.durationSeconds() + " " + event.interrupted())
+                .toList();
     }
 
     @Test

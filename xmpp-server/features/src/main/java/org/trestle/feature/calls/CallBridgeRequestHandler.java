@@ -138,10 +138,11 @@ final class CallBridgeRequestHandler {
                 changes.add(calls.endIfIdle(call));
             } else if (orphaned || calls.leavesDrainedSite(call)) {
                 changes.add(calls.ensureHosted(call));
-            } else if (!running.contains(call.id())
-                    && !call.isEmpty()
-                    && call.lastUsed().plus(REJOIN_GRACE).isBefore(now)) {
-                changes.add(calls.update(call, row -> row.equals(call) ? row.emptied(now) : row));
+            } else if (running.contains(call.id())) {
+                // The answer does not wait for this, so that an election does not delay it. The next heartbeat retries.
+                calls.confirm(call);
+            } else if (!call.isEmpty() && call.lastUsed().plus(REJOIN_GRACE).isBefore(now)) {
+                changes.add(calls.update(call, row -> row.equals(call) ? row.interrupted(now) : row));
             }
         }
         // A change that fails is attempted again at the next heartbeat.

@@ -3,6 +3,7 @@ package org.trestle.net.outbound;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.handler.codec.DateFormatter;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -10,6 +11,8 @@ import java.net.ProxySelector;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +40,9 @@ public record OutboundHttpClient(
     /** Ends a request as soon as its status has arrived. */
     public static final int IGNORE_BODY = 0;
 
+    /** The parser of dates throws for a longer text. */
+    private static final int MAX_DATE_CHARS = 64;
+
     /** Supplies the TLS context. It is called for each HTTPS request, on a thread that may block. */
     @FunctionalInterface
     public interface Trust {
@@ -57,6 +63,16 @@ public record OutboundHttpClient(
 
     /** @param headers the last value of each header, by its name in lower case */
     public record Response(int status, Map<String, String> headers, ByteBuffer body) {
+        /** Returns the delay that the server asks for (RFC 9110 section 10.2.3). It is not positive if there is none. */
+        public Duration retryAfter(Instant now) {
+            String value = headers.getOrDefault("retry-after", "").strip();
+            if (value.matches("[0-9]{1,18}")) {
+                return Duration.ofSeconds(Long.parseLong(value));
+            }
+            Date date = value.length() > MAX_DATE_CHARS ? null : DateFormatter.parseHttpDate(value);
+            return date == null ? Duration.ZERO : Duration.between(now, date.toInstant());
+        }
+
         public byte[] bytes() {
             byte[] bytes = new byte[body.remaining()];
             body.duplicate().get(bytes);

@@ -5,10 +5,12 @@ import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +48,12 @@ public record WebhookUrl(URI target, String host, @Nullable String credentials) 
     }
 
     /**
-     * Builds the request that posts JSON to this URL.
+     * Builds the request that posts JSON to this URL. A signed request also has the headers of Standard Webhooks.
      *
      * @param secret the key with which the body is signed (HMAC-SHA256), or null for no signature
+     * @param identity a text that is equal only for the retries of one message
      */
-    public OutboundHttpClient.Request post(byte[] json, @Nullable String secret) {
+    public OutboundHttpClient.Request post(byte[] json, @Nullable String secret, String identity, Instant now) {
         Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json", "Accept", "*/*"));
         if (credentials != null) {
             headers.put(
@@ -60,8 +63,26 @@ public record WebhookUrl(URI target, String host, @Nullable String credentials) 
         if (secret != null) {
             byte[] signature = Hmac.of("HmacSHA256", secret.getBytes(StandardCharsets.UTF_8), json);
             headers.put("X-Trestle-Signature", "sha256=" + HexFormat.of().formatHex(signature));
+            String id = UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8))
+                    .toString();
+            byte[] prefix = (id + "." + now.getEpochSecond() + ".").getBytes(StandardCharsets.UTF_8);
+            headers.put("webhook-id", id);
+            headers.put("webhook-timestamp", Long.toString(now.getEpochSecond()));
+            headers.put(
+                    "webhook-signature",
+                    "v1,"
+                            + Base64.getEncoder()
+                                    .encodeToString(Hmac.of("HmacSHA256", standardKey(secret), prefix, json)));
         }
         return new OutboundHttpClient.Request("POST", target, headers, ByteBuffer.wrap(json));
+    }
+
+    /** Decodes a secret as the libraries of Standard Webhooks do. A generated secret is hexadecimal, and so valid Base64. */
+    private static byte[] standardKey(String secret) {
+        String encoded = secret.replaceFirst("^whsec_", "");
+        return encoded.length() % 4 == 0 && encoded.matches("[A-Za-z0-9+/]+={0,2}")
+                ? Base64.getDecoder().decode(encoded)
+                : secret.getBytes(StandardCharsets.UTF_8);
     }
 
     /**

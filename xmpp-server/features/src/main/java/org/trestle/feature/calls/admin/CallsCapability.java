@@ -22,6 +22,7 @@ import org.trestle.feature.calls.join.JoinRoute;
 import org.trestle.feature.calls.live.CallAdmission;
 import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.feature.calls.live.RevokedGuestCleaner;
+import org.trestle.feature.calls.live.SilentCallCleaner;
 import org.trestle.feature.calls.quality.CallQualityFeature;
 import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.feature.calls.space.GuestPolicyStore;
@@ -112,6 +113,8 @@ public final class CallsCapability {
         hooks.closeWithNode(
                 "cleanup of revoked guests",
                 new RevokedGuestCleaner(cluster, node.accounts(), timers, uses.cleanup(), node.metrics()));
+        hooks.closeWithNode(
+                "cleanup of silent calls", new SilentCallCleaner(cluster, stores.calls(), timers, node.metrics()));
     }
 
     /** Returns the stores of spaces and calls, which {@code /api/v1} uses too. */

@@ -35,7 +35,9 @@ final class CallEventFields {
                     "Most participants",
                     "peakParticipants",
                     OutputSchema.NUMBER,
-                    event -> event.isEnd() ? event.peak() : null);
+                    event -> event.isEnd() ? event.peak() : null)
+            .optional(
+                    "Reason", "reason", OutputSchema.TEXT, event -> event.interrupted() ? CallEvent.INTERRUPTED : null);
 
     static final OutputFields<CallEvent> PARTICIPANT = OutputFields.<CallEvent>of()
             .with(

@@ -1,5 +1,6 @@
 package org.trestle.feature.calls.history;
 
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -46,7 +47,6 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.ArchiveRecord;
 import org.trestle.store.Store;
 
 /** The commands {@code call history} and {@code call webhook}. */
@@ -58,11 +58,35 @@ public final class CallHistoryCommands {
     private static final int MAX_URL_CHARS = 2000;
     private static final int SECRET_BYTES = 32;
 
-    private record Page(List<CallEvent> records, int offset, int total) {}
+    private record Page(
+            List<CallEvent> records,
+            int offset,
+            int total,
+            @Nullable String incomplete) {}
+
+    /** Selects records by their end. The store knows only when they were written, which an outage delays. */
+    private record Period(long since, long until) {
+        static final Period ALL = new Period(0, Long.MAX_VALUE);
+
+        static Period of(ConsoleRequest request) throws ConsoleException {
+            return new Period(
+                    time(request, "--since", LocalTime.MIN, ALL.since),
+                    time(request, "--until", LocalTime.MAX, ALL.until));
+        }
+
+        List<CallEvent> select(ArchivePage page) {
+            return page.records().stream()
+                    .map(record -> CallEvent.decode(record.payload()))
+                    .filter(event ->
+                            event.time().toEpochMilli() >= since && event.time().toEpochMilli() <= until)
+                    .toList();
+        }
+    }
 
     private record Status(int retentionDays, @Nullable CallWebhook webhook, long undelivered) {}
 
-    private record ExportedFile(String file, long records) {}
+    private record ExportedFile(
+            String file, long records, @Nullable String incomplete) {}
 
     private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
             .with("Retention in days", "retentionDays", OutputSchema.NUMBER, Status::retentionDays)
@@ -71,7 +95,8 @@ public final class CallHistoryCommands {
 
     private static final OutputFields<ExportedFile> EXPORTED = OutputFields.<ExportedFile>of()
             .with("File", "file", OutputSchema.TEXT, ExportedFile::file)
-            .with("Records", "records", OutputSchema.NUMBER, ExportedFile::records);
+            .with("Records", "records", OutputSchema.NUMBER, ExportedFile::records)
+            .optional("incomplete", OutputSchema.TEXT, ExportedFile::incomplete);
 
     private static final OutputFields<CallWebhook> WEBHOOK = OutputFields.<CallWebhook>of()
             .with("Webhook", "webhook", OutputSchema.TEXT, CallWebhook::toString)
@@ -80,6 +105,7 @@ public final class CallHistoryCommands {
     private final MeetingSpaceAndCallStores stores;
     private final Cluster cluster;
     private final Store store;
+    private final Timers timers;
     private final CallHistoryStore history;
     private final SecureRandom random;
 
@@ -88,6 +114,7 @@ public final class CallHistoryCommands {
         this.cluster = stores.cluster();
         this.history = new CallHistoryStore(cluster.tables(), store, timers);
         this.store = store;
+        this.timers = timers;
         this.random = random;
     }
 
@@ -181,6 +208,7 @@ public final class CallHistoryCommands {
                 .with(name, OutputSchema.list(record), Page::records)
                 .with("offset", OutputSchema.NUMBER, Page::offset)
                 .with("total", OutputSchema.NUMBER, Page::total)
+                .optional("incomplete", OutputSchema.TEXT, Page::incomplete)
                 .withText(page -> page.records().isEmpty()
                         ? "no such records\n"
                         : page.records().stream()
@@ -199,7 +227,7 @@ public final class CallHistoryCommands {
                 : isUuid(space)
                         ? space.toLowerCase(Locale.ROOT)
                         : stores.resolve(space).id();
-        return newest(request, period(request, CallHistoryStore.CALLS).peer(id));
+        return newest(request, CallHistoryStore.CALLS, id);
     }
 
     private Page participants(ConsoleRequest request) throws ConsoleException {
@@ -208,50 +236,53 @@ public final class CallHistoryCommands {
         if (call != null && !isUuid(call)) {
             throw new ConsoleException("\"call history list\" shows the IDs of calls; " + call + " is not one");
         }
-        return newest(
-                request,
-                period(request, CallHistoryStore.PARTICIPANTS)
-                        .peer(call == null ? null : call.toLowerCase(Locale.ROOT)));
+        return newest(request, CallHistoryStore.PARTICIPANTS, call == null ? null : call.toLowerCase(Locale.ROOT));
     }
 
     private static boolean isUuid(String text) {
         return text.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
     }
 
-    /** An archive has no offsets, so this reads and skips the newer records. The store's limit for counting bounds that work. */
-    private Page newest(ConsoleRequest request, ArchiveQuery.Builder query) throws ConsoleException {
+    /** An archive has no offsets, so this reads and skips the newer records. */
+    private Page newest(ConsoleRequest request, ArchiveIdentifier archive, @Nullable String peer)
+            throws ConsoleException {
         int offset = PageOptions.offset(request);
         int limit = PageOptions.limit(request, DEFAULT_LIMIT, ArchiveQuery.MAX_RECORDS);
-        long total = read(query.max(0).counted(true)).total();
-        if (total == ArchivePage.NOT_COUNTED) {
-            total = ArchivePage.MAX_COUNTED_RECORDS;
-            request.progress(
-                    "only the newest " + total + " records are listed; select older ones with --until, or export them");
-        }
-        List<CallEvent> records = new ArrayList<>();
-        long end = offset >= total ? 0 : Math.min(total, (long) offset + limit);
-        query.counted(false).fromEnd(true);
-        for (int seen = 0; seen < end; ) {
-            List<ArchiveRecord> page = read(query.max((int) (end - seen))).records();
-            if (page.isEmpty()) {
+        Period period = Period.of(request);
+        ArchiveQuery.Builder query = history.since(archive, period.since()).peer(peer);
+        int beyondLimit = ArchivePage.MAX_COUNTED_RECORDS + 1;
+        // The store can count all records, but those of a period must be read.
+        boolean all = period.equals(Period.ALL);
+        long needed = all ? Math.min((long) offset + limit, beyondLimit) : beyondLimit;
+        long counted = all ? read(query.max(0).counted(true)).total() : 0;
+        query.counted(false).fromEnd(true).max((int) needed);
+        List<CallEvent> found = new ArrayList<>();
+        while (found.size() < needed) {
+            ArchivePage page = read(query);
+            found.addAll(Lists.reverse(period.select(page)));
+            if (page.complete()) {
                 break;
             }
-            for (int i = page.size() - 1; i >= 0; i--) {
-                if (seen++ >= offset) {
-                    records.add(CallEvent.decode(page.get(i).payload()));
-                }
-            }
-            query.pageBefore(page.get(0).id());
+            query.pageBefore(page.records().get(0).id());
         }
-        return new Page(records, offset, (int) total);
+        int total = counted == ArchivePage.NOT_COUNTED ? beyondLimit : Math.max((int) counted, found.size());
+        List<String> gaps = gaps(archive, period);
+        if (total >= beyondLimit) {
+            total = ArchivePage.MAX_COUNTED_RECORDS;
+            gaps.add(
+                    "only the newest " + total + " records are listed; select older ones with --until, or export them");
+        }
+        return new Page(
+                found.stream().limit(total).skip(offset).limit(limit).toList(), offset, total, warn(request, gaps));
     }
 
     private ExportedFile export(ConsoleRequest request) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
         boolean participants = request.has("--participants");
-        ArchiveQuery.Builder query = period(
-                        request, participants ? CallHistoryStore.PARTICIPANTS : CallHistoryStore.CALLS)
-                .max(ArchiveQuery.MAX_RECORDS);
+        ArchiveIdentifier archive = participants ? CallHistoryStore.PARTICIPANTS : CallHistoryStore.CALLS;
+        Period period = Period.of(request);
+        String incomplete = warn(request, gaps(archive, period));
+        ArchiveQuery.Builder query = history.since(archive, period.since()).max(ArchiveQuery.MAX_RECORDS);
         try (AtomicFileOutputStream file = request.terminal().create(request.argument(0), request.has("--force"))) {
             file.write(CallHistoryCsv.header(participants).getBytes(StandardCharsets.UTF_8));
             long count = 0;
@@ -259,20 +290,26 @@ public final class CallHistoryCommands {
             do {
                 page = read(query);
                 StringBuilder lines = new StringBuilder();
-                for (ArchiveRecord record : page.records()) {
-                    lines.append(CallHistoryCsv.line(CallEvent.decode(record.payload())));
-                    query.pageAfter(record.id());
+                page.records().forEach(record -> query.pageAfter(record.id()));
+                for (CallEvent record : period.select(page)) {
+                    lines.append(CallHistoryCsv.line(record));
                     count++;
                 }
                 file.write(lines.toString().getBytes(StandardCharsets.UTF_8));
             } while (!page.complete());
-            return new ExportedFile(file.finish(), count);
+            return new ExportedFile(file.finish(), count, incomplete);
         }
     }
 
-    private ArchiveQuery.Builder period(ConsoleRequest request, ArchiveIdentifier archive) throws ConsoleException {
-        return history.since(archive, time(request, "--since", LocalTime.MIN, 0))
-                .end(time(request, "--until", LocalTime.MAX, Long.MAX_VALUE));
+    private List<String> gaps(ArchiveIdentifier archive, Period period) throws ConsoleException {
+        boolean expired = period.until() < history.expiredThrough(history.retentionDays());
+        return history.gaps(expired ? period.until() : period.since(), read(ArchiveQuery.of(archive)));
+    }
+
+    /** Prints the gaps, and returns them as one text, or null if there are none. */
+    private static @Nullable String warn(ConsoleRequest request, List<String> gaps) {
+        gaps.forEach(gap -> request.progress("incomplete: " + gap));
+        return gaps.isEmpty() ? null : String.join("; ", gaps);
     }
 
     /** @param timeOfDay completes a value that is only a date */
@@ -440,7 +477,7 @@ public final class CallHistoryCommands {
     private Confirmation testWebhook(ConsoleRequest request) throws ConsoleException {
         CallWebhook webhook = existingWebhook(request);
         Await.local(
-                new CallWebhookSender(cluster, history, stores.clock()).post(webhook, List.of()),
+                new CallWebhookSender(cluster, history, timers).post(webhook, List.of()),
                 Await.CHANGE_TIMEOUT,
                 "this node is too busy to send the request");
         return Confirmation.of(webhook + " has accepted the request");

@@ -24,7 +24,7 @@ final class CallHistoryCsv {
         return BYTE_ORDER_MARK + "call,space,name,callId,cdrTag,"
                 + (participants
                         ? "participant,callLeg,participantName,account,owner,joined,left,durationSeconds,reason"
-                        : "bridge,started,ended,durationSeconds,peakParticipants")
+                        : "bridge,started,ended,durationSeconds,peakParticipants,reason")
                 + "\r\n";
     }
 
@@ -42,7 +42,10 @@ final class CallHistoryCsv {
                 CallEventFields.seconds(record.began()),
                 CallEventFields.seconds(record.time()),
                 record.durationSeconds()));
-        values.add(person == null ? Integer.valueOf(record.peak()) : person.reason());
+        values.addAll(
+                person == null
+                        ? List.of(record.peak(), record.interrupted() ? CallEvent.INTERRUPTED : "")
+                        : List.of(person.reason()));
         return values.stream()
                 .map(value -> value instanceof String text ? quoted(text) : value.toString())
                 .collect(Collectors.joining(",", "", "\r\n"));

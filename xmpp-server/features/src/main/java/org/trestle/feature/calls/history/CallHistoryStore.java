@@ -25,6 +25,7 @@ import org.trestle.store.ArchiveRecord;
 import org.trestle.store.Store;
 import org.trestle.store.StoreReader;
 import org.trestle.store.StoreWrite;
+import org.trestle.store.replica.StoreLimits;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /**
@@ -32,7 +33,7 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
  * Stateless and thread-safe.
  */
 public final class CallHistoryStore {
-    static final String TOTALS_TABLE = "call-totals";
+    static final String TOTALS_TABLE = CallEventQueue.TOTALS_TABLE;
     static final int DEFAULT_RETENTION_DAYS = 30;
     static final ClusterWideSetting<Integer> RETENTION_DAYS =
             new ClusterWideSetting<>("call_history.days", Integer::valueOf, days -> Integer.toString(days));
@@ -50,6 +51,9 @@ public final class CallHistoryStore {
 
     /** Even with the longest names, this many events fit into one write. */
     private static final int EVENTS_PER_WRITE = 100;
+
+    /** An event that is queued for longer is waiting for the store to recover. */
+    private static final Duration STORING_TIME = Duration.ofSeconds(5);
 
     private static final String COMPLETED = "completed-connections";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
@@ -113,6 +117,45 @@ public final class CallHistoryStore {
 
     CompletionStage<ArchivePage> query(ArchiveQuery.Builder query) {
         return store.query(query.build());
+    }
+
+    /**
+     * Returns why records may be missing from a time on.
+     *
+     * @param since 0 for all records within the retention
+     * @param oldest the first page of the whole archive
+     */
+    List<String> gaps(long since, ArchivePage oldest) {
+        Instant now = timers.now();
+        StoreLimits limits = StoreLimits.of(tables);
+        long expired = expiredThrough(retentionDays());
+        long start = since == 0 ? expired : since;
+        List<String> gaps = new ArrayList<>();
+        if (start < expired || retentionDays() == 0) {
+            gaps.add("records are kept for only " + retentionDays() + " days (\"call history retention\")");
+        }
+        if (start < limits.retentionStart(now)) {
+            gaps.add("the store keeps records for only " + limits.retentionDays() + " days (\"xmpp store limits\")");
+        }
+        // The store does not record what a quota has deleted, so the archive's size is estimated generously.
+        int recordBytes = oldest.records().stream()
+                .mapToInt(record -> record.payload().length)
+                .max()
+                .orElse(0);
+        if (3L * recordBytes * oldest.total() > limits.archiveBytes()
+                && start < oldest.records().get(0).time()) {
+            gaps.add("the quota of an archive may have deleted the oldest records (\"xmpp store limits\")");
+        }
+        if (CallEventQueue.oldest(tables, 1).stream()
+                .anyMatch(row ->
+                        CallEvent.decode(row.value()).time().plus(STORING_TIME).isBefore(now))) {
+            gaps.add(tables.size(CallEventQueue.TABLE) + " events are not stored yet (\"xmpp store status\")");
+        }
+        long dropped = CallEventQueue.lastDropMillis(tables);
+        if (dropped >= start) {
+            gaps.add("records were lost until " + Instant.ofEpochMilli(dropped) + ", because the store refused writes");
+        }
+        return gaps;
     }
 
     boolean hasQueuedEvents() {

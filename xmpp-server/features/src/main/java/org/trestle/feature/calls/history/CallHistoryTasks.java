@@ -28,7 +28,7 @@ public final class CallHistoryTasks implements AutoCloseable {
     /** @param sends whether this node is the one that posts events; requests from several would repeat and overtake each other */
     public CallHistoryTasks(Cluster cluster, Store store, Timers timers, MeterRegistry metrics, BooleanSupplier sends) {
         CallHistoryStore history = new CallHistoryStore(cluster.tables(), store, timers);
-        CallWebhookSender sender = new CallWebhookSender(cluster, history, timers::now);
+        CallWebhookSender sender = new CallWebhookSender(cluster, history, timers);
         ClusterTask storing = new ClusterTask(
                 cluster,
                 timers,

@@ -1,12 +1,17 @@
 package org.trestle.feature.calls.history;
 
+import com.google.common.collect.Comparators;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Backoff;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.task.ClusterTask;
 import org.trestle.feature.calls.live.CallEvent;
 import org.trestle.net.outbound.OutboundHttpClient;
 import org.trestle.net.outbound.OutboundHttpDefaults;
@@ -16,22 +21,31 @@ import org.trestle.store.ArchiveQuery;
 
 /**
  * Posts the undelivered events to the webhook, oldest first. An event is deleted only after the receiver has confirmed it,
- * so the next sender repeats whatever was in flight. Thread-safe.
+ * so the next sender repeats whatever was in flight. Batches grow while the receiver answers quickly, and begin again with one event after a failure, so a slow receiver always makes progress. Calls of {@link #sendOldest} must not overlap.
  */
 final class CallWebhookSender {
-    private static final int EVENTS_PER_REQUEST = 100;
+    private static final int FIRST_BATCH_EVENTS = 10;
+    private static final int MAX_BATCH_EVENTS = 100;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Backoff BACKOFF = new Backoff(ClusterTask.RETRY_DELAY, Duration.ofMinutes(1));
+    private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
+
+    /** The pause after consecutive failures of one webhook. */
+    private record Pause(CallWebhook webhook, Throwable failure, int earlierFailures, long endNanos) {}
 
     private final Cluster cluster;
     private final CallHistoryStore history;
-    private final InstantSource clock;
+    private final Timers timers;
     private final OutboundHttpClient http =
             new OutboundHttpClient(OutboundHttpDefaults::trust, TIMEOUT, OutboundHttpClient.IGNORE_BODY);
+    private volatile int batchEvents = FIRST_BATCH_EVENTS;
+    private volatile Duration retryAfter = Duration.ZERO;
+    private volatile @Nullable Pause pause;
 
-    CallWebhookSender(Cluster cluster, CallHistoryStore history, InstantSource clock) {
+    CallWebhookSender(Cluster cluster, CallHistoryStore history, Timers timers) {
         this.cluster = cluster;
         this.history = history;
-        this.clock = clock;
+        this.timers = timers;
     }
 
     boolean hasWebhook() {
@@ -40,13 +54,13 @@ final class CallWebhookSender {
 
     /** Sends one request if there are undelivered events. Completes with true if there may be more. */
     CompletionStage<Boolean> sendOldest() {
-        return history.query(ArchiveQuery.of(CallHistoryStore.UNDELIVERED).max(EVENTS_PER_REQUEST))
+        return history.query(ArchiveQuery.of(CallHistoryStore.UNDELIVERED).max(batchEvents))
                 .thenCompose(page -> {
                     CallWebhook webhook = CallWebhook.of(cluster.tables());
                     if (webhook == null || page.records().isEmpty()) {
                         return CompletableFuture.completedFuture(false);
                     }
-                    return post(
+                    return postBatch(
                                     webhook,
                                     page.records().stream()
                                             .map(record -> CallEvent.decode(record.payload()))
@@ -56,10 +70,37 @@ final class CallWebhookSender {
                 });
     }
 
+    /** During a pause, this repeats the failure without a request, which keeps the alarm active. */
+    private CompletionStage<Void> postBatch(CallWebhook webhook, List<CallEvent> events) {
+        long start = timers.nanos();
+        Pause latest = pause;
+        Pause earlier = latest != null && latest.webhook().equals(webhook) ? latest : null;
+        if (earlier != null && start - earlier.endNanos() < 0) {
+            return CompletableFuture.failedFuture(earlier.failure());
+        }
+        retryAfter = Duration.ZERO;
+        return post(webhook, events).whenComplete((confirmed, failure) -> {
+            if (failure == null) {
+                long fitting = events.size() * (TIMEOUT.toNanos() / 2) / Math.max(1, timers.nanos() - start);
+                batchEvents = (int) Math.max(1, Math.min(fitting, Math.min(2 * batchEvents, MAX_BATCH_EVENTS)));
+                pause = null;
+            } else {
+                int failures = earlier == null ? 0 : earlier.earlierFailures() + 1;
+                Duration delay = Comparators.max(BACKOFF.pause(failures), Comparators.min(retryAfter, MAX_RETRY_AFTER));
+                batchEvents = 1;
+                pause = new Pause(webhook, failure, failures, timers.nanos() + delay.toNanos());
+            }
+        });
+    }
+
     /** Completes when the receiver has confirmed the events. The message of a failure is meant for the operator. */
     CompletionStage<Void> post(CallWebhook webhook, List<CallEvent> events) {
-        return http.send(WebhookUrl.of(webhook.url()).post(body(events), webhook.secret()))
+        String identity = events.isEmpty()
+                ? timers.now().toString()
+                : events.stream().map(CallEvent::id).collect(Collectors.joining());
+        return http.send(WebhookUrl.of(webhook.url()).post(body(events), webhook.secret(), identity, timers.now()))
                 .thenCompose(response -> {
+                    retryAfter = response.retryAfter(timers.now());
                     String refusal = WebhookUrl.refusal(response.status(), "the URL of \"call webhook set\"");
                     return refusal == null
                             ? CompletableFuture.completedFuture(null)
@@ -71,8 +112,7 @@ final class CallWebhookSender {
         return Json.bytes(json -> {
             json.writeStartObject();
             // The signature covers this time, so that a receiver can refuse a request that somebody replays later.
-            json.writeStringField(
-                    "sent", CallEventFields.seconds(clock.instant()).toString());
+            json.writeStringField("sent", CallEventFields.seconds(timers.now()).toString());
             json.writeArrayFieldStart("events");
             for (CallEvent event : events) {
                 CallEventFields.EVENT.write(json, event);

@@ -20,6 +20,7 @@ import org.trestle.feature.calls.space.MeetingSpaceField;
  * @param began when the call or the stay began
  * @param peak the highest number of simultaneous participants so far
  * @param participant null for an event of the whole call
+ * @param interrupted whether a failure has ended the call or the stay, so that the time is its last sign of life
  */
 public record CallEvent(
         Type type,
@@ -29,7 +30,10 @@ public record CallEvent(
         String bridge,
         Instant began,
         int peak,
-        @Nullable Participant participant) {
+        @Nullable Participant participant,
+        boolean interrupted) {
+    public static final String INTERRUPTED = "interrupted";
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The names are part of the encoding. */
@@ -112,6 +116,9 @@ public record CallEvent(
                 out.writeBoolean(participant.owner());
                 out.writeUTF(participant.reason());
             }
+            if (interrupted) {
+                out.writeBoolean(true);
+            }
         });
     }
 
@@ -134,6 +141,7 @@ public record CallEvent(
                                         in.readUTF(),
                                         in.readBoolean(),
                                         in.readUTF())
-                                : null));
+                                : null,
+                        in.available() > 0 && in.readBoolean()));
     }
 }

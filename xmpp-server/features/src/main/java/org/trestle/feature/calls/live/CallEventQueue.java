@@ -1,5 +1,6 @@
 package org.trestle.feature.calls.live;
 
+import java.io.DataInputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,12 +30,15 @@ public final class CallEventQueue {
     /** Describes the space of each live call, in case the space is deleted before the call has ended. */
     public static final String SPACES_TABLE = "call-event-spaces";
 
+    public static final String TOTALS_TABLE = "call-totals";
+
     /** Further events are dropped. The queue grows only while the store refuses writes, which raises an alarm. */
     public static final int MAX_EVENTS = 10_000;
 
     /** Bounds the size of the queue. Only a faulty bridge reports a longer name or account. */
     private static final int MAX_TEXT_CODE_POINTS = 200;
 
+    private static final String LAST_DROP = "last-dropped-event";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Cluster cluster;
@@ -55,8 +59,19 @@ public final class CallEventQueue {
                 .toList();
     }
 
+    /** Returns the time of the latest event that the full queue has dropped, or -1. */
+    public static long lastDropMillis(Tables tables) {
+        Row row = tables.get(TOTALS_TABLE, LAST_DROP);
+        return row == null ? -1 : FORMAT.read(row.value(), DataInputStream::readLong);
+    }
+
     /** Adds the events between two states of a call to a change. A null state means that the call does not exist. */
-    void add(Change.Builder change, @Nullable LiveCall before, @Nullable LiveCall after, Instant now) {
+    void add(
+            Change.Builder change,
+            @Nullable LiveCall before,
+            @Nullable LiveCall after,
+            Instant now,
+            boolean interrupted) {
         if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
             return; // A member does not know the tables yet.
         }
@@ -75,11 +90,18 @@ public final class CallEventQueue {
                     call.bridge(),
                     call.started(),
                     0,
-                    null));
+                    null,
+                    false));
         }
         earlier.forEach((connection, member) -> {
             if (!later.containsKey(connection)) {
-                events.add(event(CallEvent.Type.PARTICIPANT_LEFT, now, call, space, member, reason(member, after)));
+                events.add(event(
+                        CallEvent.Type.PARTICIPANT_LEFT,
+                        now,
+                        call,
+                        space,
+                        member,
+                        interrupted ? CallEvent.INTERRUPTED : reason(member, after)));
             }
         });
         later.forEach((connection, member) -> {
@@ -91,7 +113,7 @@ public final class CallEventQueue {
         if (after == null) {
             change.delete(SPACES_TABLE, call.space());
             // An idle call was over when its last participant left, not when its timeout expired.
-            Instant end = call.isEmpty() ? call.lastUsed() : now;
+            Instant end = call.isEmpty() && !interrupted ? call.lastUsed() : now;
             events.add(new CallEvent(
                     CallEvent.Type.CALL_ENDED,
                     end,
@@ -100,9 +122,17 @@ public final class CallEventQueue {
                     call.bridge(),
                     call.started(),
                     call.peak(),
-                    null));
+                    null,
+                    interrupted));
         }
         int count = Math.min(events.size(), MAX_EVENTS - ReadSet.untracked(() -> tables.size(TABLE)));
+        if (count < events.size()) {
+            change.put(
+                    TOTALS_TABLE,
+                    LAST_DROP,
+                    FORMAT.write(out -> out.writeLong(
+                            Math.max(now.toEpochMilli(), ReadSet.untracked(() -> lastDropMillis(tables))))));
+        }
         if (count > 0) {
             ReadSet.require(Precondition.Count.atMost(TABLE, "", MAX_EVENTS - count));
         }
@@ -153,7 +183,15 @@ public final class CallEventQueue {
                 member.owner(),
                 reason);
         return new CallEvent(
-                type, time, call.id(), space, call.bridge(), member.connection().joined(), call.peak(), participant);
+                type,
+                time,
+                call.id(),
+                space,
+                call.bridge(),
+                member.connection().joined(),
+                call.peak(),
+                participant,
+                reason.equals(CallEvent.INTERRUPTED));
     }
 
     /** Returns a name or an account as an event records it. */

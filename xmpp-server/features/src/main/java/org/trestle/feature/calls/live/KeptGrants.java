@@ -48,7 +48,7 @@ public record KeptGrants(Map<String, String> successors) {
         return new KeptGrants(next);
     }
 
-    /** These are the last fields of a call, so earlier releases ignore them. */
+    /** These follow the fields of a call that earlier releases read. */
     void write(DataOutputStream out) throws IOException {
         out.writeInt(successors.size());
         for (Map.Entry<String, String> grant : new TreeMap<>(successors).entrySet()) {

@@ -3,6 +3,7 @@ package org.trestle.feature.calls.live;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import org.trestle.feature.calls.space.MeetingSpace;
  *     failure.
  * @param seating the admissions, which follow the other fields in the encoding so that earlier releases ignore them
  * @param site the site label of the bridge, which is still needed when that bridge is lost; empty if it has none
+ * @param lastSeen the last sign of life, which is the last field of the encoding
  */
 public record LiveCall(
         String id,
@@ -43,7 +45,8 @@ public record LiveCall(
         List<String> removed,
         List<String> presentAtLock,
         Seating seating,
-        String site) {
+        String site,
+        SignOfLife lastSeen) {
     /** The highest capacity that a bridge may announce. The owner can enter a full call as one more participant. */
     public static final int MAX_MEMBERS = 100;
 
@@ -98,6 +101,21 @@ public record LiveCall(
         }
     }
 
+    /**
+     * The latest evidence that somebody was in the call. The records of an interrupted call end at its time.
+     *
+     * @param lost whether the call has been interrupted since, and nobody has returned
+     */
+    public record SignOfLife(Instant time, boolean lost) {
+        static SignOfLife at(Instant time) {
+            return new SignOfLife(time, false);
+        }
+
+        boolean isOlderThan(Duration age, Instant now) {
+            return time.plus(age).isBefore(now);
+        }
+    }
+
     public LiveCall {
         members = List.copyOf(members);
         removed = List.copyOf(removed);
@@ -119,7 +137,7 @@ public record LiveCall(
         }
         List<String> present = value ? withAccountsOf(members) : List.of();
         return new LiveCall(
-                id, space, bridge, started, lastUsed, value, peak, members, removed, present, seating, site);
+                id, space, bridge, started, lastUsed, value, peak, members, removed, present, seating, site, lastSeen);
     }
 
     /**
@@ -190,13 +208,20 @@ public record LiveCall(
                 removed,
                 present,
                 seating,
-                site);
+                site,
+                SignOfLife.at(now));
     }
 
     public LiveCall withSeating(Seating value, Instant now) {
         Instant used = value.waiting() == seating.waiting() ? lastUsed : now;
+        SignOfLife seen = value.waiting() == seating.waiting() ? lastSeen : SignOfLife.at(now);
         return new LiveCall(
-                id, space, bridge, started, used, locked, peak, members, removed, presentAtLock, value, site);
+                id, space, bridge, started, used, locked, peak, members, removed, presentAtLock, value, site, seen);
+    }
+
+    LiveCall withTimes(Instant used, SignOfLife seen) {
+        return new LiveCall(
+                id, space, bridge, started, used, locked, peak, members, removed, presentAtLock, seating, site, seen);
     }
 
     /** Returns whether nobody is in the call or in its waiting room. */
@@ -204,9 +229,11 @@ public record LiveCall(
         return members.isEmpty() && seating.waiting() == 0;
     }
 
-    /** Returns this call without anybody in it. The seats remain, so that their holders can return. */
-    public LiveCall emptied(Instant now) {
-        return withMembers(List.of(), now).withSeating(seating.withSeats(seating.seats(), 0), now);
+    /** Returns this call after its bridge has lost everybody. The seats remain, so that their holders can return. */
+    public LiveCall interrupted(Instant now) {
+        return withMembers(List.of(), now)
+                .withSeating(seating.withSeats(seating.seats(), 0), now)
+                .withTimes(now, new SignOfLife(lastSeen.time(), true));
     }
 
     /** Returns whether newcomers wait until a moderator admits them. */
@@ -221,7 +248,19 @@ public record LiveCall(
         List<String> more = new ArrayList<>(removed.subList(removed.size() < MAX_REMOVED ? 0 : 1, removed.size()));
         more.add(account);
         return new LiveCall(
-                id, space, bridge, started, lastUsed, locked, peak, members, more, presentAtLock, seating, site);
+                id,
+                space,
+                bridge,
+                started,
+                lastUsed,
+                locked,
+                peak,
+                members,
+                more,
+                presentAtLock,
+                seating,
+                site,
+                lastSeen);
     }
 
     LiveCall hostedBy(AvailableCallBridge host, Instant now) {
@@ -237,7 +276,8 @@ public record LiveCall(
                 removed,
                 presentAtLock,
                 seating,
-                host.site());
+                host.site(),
+                lastSeen);
     }
 
     byte[] encode() {
@@ -271,6 +311,8 @@ public record LiveCall(
                 out.writeBoolean(connection.video());
             }
             seating.kept().write(out);
+            out.writeLong(lastSeen.time().toEpochMilli());
+            out.writeBoolean(lastSeen.lost());
         });
     }
 
@@ -289,7 +331,8 @@ public record LiveCall(
                                 list(in, each -> each.readUTF()),
                                 list(in, each -> each.readUTF()),
                                 in.available() == 0 ? Seating.UNKNOWN : Seating.read(in),
-                                in.available() == 0 ? "" : in.readUTF())
+                                in.available() == 0 ? "" : in.readUTF(),
+                                SignOfLife.at(Instant.EPOCH))
                         .withTrailingFieldsFrom(in));
     }
 
@@ -317,7 +360,10 @@ public record LiveCall(
                 removed,
                 presentAtLock,
                 seating.withKept(KeptGrants.read(in)),
-                site);
+                site,
+                in.available() == 0
+                        ? SignOfLife.at(lastUsed)
+                        : new SignOfLife(Instant.ofEpochMilli(in.readLong()), in.readBoolean()));
     }
 
     static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {

@@ -52,6 +52,14 @@ public final class LiveCallStore {
      */
     private static final Duration TOUCH_INTERVAL = Duration.ofSeconds(5);
 
+    /** How often a running call's sign of life is committed. The records of an interrupted call are short by at most this. */
+    static final Duration CONFIRM_INTERVAL = Duration.ofSeconds(10);
+
+    private static final Duration SILENCE_TIMEOUT = CONFIRM_INTERVAL.multipliedBy(3);
+
+    /** How long the call page tries to return. After a longer interruption, a newcomer starts a new call. */
+    private static final Duration REJOIN_TIMEOUT = Duration.ofMinutes(3);
+
     private final Cluster cluster;
     private final Tables tables;
     private final DrainingSites draining;
@@ -103,6 +111,18 @@ public final class LiveCallStore {
      * with {@link ErrorCategory#BUSY} if no bridge can host the call. The caller must have checked that the space exists.
      */
     public CompletionStage<LiveCall> start(String space) {
+        return write(space, call -> call != null && isAbandoned(call) ? null : call)
+                .thenCompose(remaining -> startOrJoin(space));
+    }
+
+    /** Without a bridge, the participants of a mesh may still be talking although they cannot return. */
+    private boolean isAbandoned(LiveCall call) {
+        return call.lastSeen().lost()
+                && call.lastSeen().isOlderThan(REJOIN_TIMEOUT, clock.instant())
+                && !hosts.available().isEmpty();
+    }
+
+    private CompletionStage<LiveCall> startOrJoin(String space) {
         return write(space, call -> {
                     if (call != null) {
                         return hosted(call);
@@ -121,26 +141,58 @@ public final class LiveCallStore {
                             List.of(),
                             List.of(),
                             Seating.EMPTY,
-                            host.site());
+                            host.site(),
+                            LiveCall.SignOfLife.at(now));
                 })
                 .thenApply(Objects::requireNonNull);
     }
 
     /**
      * Moves the call to another bridge if its bridge is unavailable or in a drained site. Unlike {@link #start}, it never
-     * starts a new call, and fails with {@link ErrorCategory#MISSING} if this call has ended.
+     * starts a new call, and fails with {@link ErrorCategory#MISSING} if this call has ended. While there is no bridge, it only keeps an interrupted call from ending.
      */
     public CompletionStage<LiveCall> ensureHosted(LiveCall call) {
-        return update(call, this::hosted);
+        return update(
+                call,
+                current ->
+                        current.lastSeen().lost() && hosts.available().isEmpty() ? touched(current) : hosted(current));
     }
 
     private LiveCall hosted(LiveCall call) {
         Instant now = clock.instant();
         AvailableCallBridge host = hosts.available(call.bridge());
         if (host == null || leavesDrainedSite(call)) {
-            return call.hostedBy(required(standbyOf(call)), now);
+            return interruptedIfSilent(call).hostedBy(required(standbyOf(call)), now);
         }
-        return call.isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now) ? call.hostedBy(host, now) : call;
+        return touched(call);
+    }
+
+    private LiveCall touched(LiveCall call) {
+        Instant now = clock.instant();
+        return call.isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now)
+                ? call.withTimes(now, call.lastSeen())
+                : call;
+    }
+
+    /** Records that the call's bridge still runs it, if that is due. */
+    public CompletionStage<?> confirm(LiveCall call) {
+        Instant now = clock.instant();
+        return update(
+                call,
+                current -> !current.isEmpty() && current.lastSeen().isOlderThan(CONFIRM_INTERVAL, now)
+                        ? current.withTimes(current.lastUsed(), LiveCall.SignOfLife.at(now))
+                        : current);
+    }
+
+    /** Returns whether the call has participants whom no bridge confirms. Nodes below level 8 record no confirmations. */
+    boolean isSilent(LiveCall call) {
+        return !call.isEmpty()
+                && call.lastSeen().isOlderThan(SILENCE_TIMEOUT, clock.instant())
+                && cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
+    }
+
+    LiveCall interruptedIfSilent(LiveCall call) {
+        return isSilent(call) ? call.interrupted(clock.instant()) : call;
     }
 
     /** Returns whether the call must move, because its site is draining and a bridge elsewhere can host it. */
@@ -293,7 +345,9 @@ public final class LiveCallStore {
         Change.Builder write = after == null
                 ? Change.of().delete(TABLE, space, version)
                 : Change.of().put(TABLE, space, after.encode(), version);
-        events.add(write, before, after, clock.instant());
+        LiveCall last = after == null ? interruptedIfSilent(Objects.requireNonNull(before)) : after;
+        boolean interrupted = last.lastSeen().lost() && cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
+        events.add(write, before, after, interrupted ? last.lastSeen().time() : clock.instant(), interrupted);
         return new Plan<>(write.build(), Optional.ofNullable(after));
     }
 }

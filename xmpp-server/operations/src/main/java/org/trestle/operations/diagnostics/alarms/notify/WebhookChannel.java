@@ -3,6 +3,7 @@ package org.trestle.operations.diagnostics.alarms.notify;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import org.trestle.net.outbound.OutboundHttpClient;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Webhook;
@@ -28,9 +29,9 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
                 TIMEOUT,
                 OutboundHttpClient.IGNORE_BODY);
         Path secret = config.secret();
-        int status = http.exchange(
-                        url.post(body, secret == null ? null : NotificationCredentialFiles.secret(secret, "secret")))
-                .status();
+        String key = secret == null ? null : NotificationCredentialFiles.secret(secret, "secret");
+        String identity = notice.id() + notice.event() + notice.at();
+        int status = http.exchange(url.post(body, key, identity, Instant.now())).status();
         String refusal = WebhookUrl.refusal(status, "trestle.alarms.webhook.url");
         if (refusal != null) {
             throw new IOException(refusal);
