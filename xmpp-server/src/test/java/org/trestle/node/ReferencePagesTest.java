@@ -98,7 +98,7 @@ final class ReferencePagesTest {
                 The routes below `/api/v1` serve [scripts written for Cisco Meeting Server](../how-to/use-the-api.md#use-scripts-written-for-cisco-meeting-server).
                 Their fields are optional, except that a new call needs `coSpace` and a TURN server needs one of its addresses.
                 """);
-        page.section("/api/v2").row("Method", "Path", "Fields", "Description");
+        page.section("/api/v2").row("Method", "Path", "Fields");
         for (ConsoleCommand<?> command : commands) {
             String fields = Stream.concat(command.usage().arguments().stream(), command.usage().options().stream())
                     .map(ReferencePagesTest::field)
@@ -106,8 +106,7 @@ final class ReferencePagesTest {
             page.row(
                     !CommandRoute.isReadOnly(command) ? "POST" : CommandRoute.takesBody(command) ? "GET, POST" : "GET",
                     "`" + CommandRoute.path(command) + "`",
-                    fields,
-                    command.summary());
+                    fields);
         }
         page.section("/api/v1").row("Method", "Path", "Fields", "Description");
         for (ApiV1Operation operation : ApiV1Operation.values()) {

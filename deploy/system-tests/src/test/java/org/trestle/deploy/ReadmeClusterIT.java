@@ -25,7 +25,7 @@ import org.trestle.turn.probe.RelayProbeResult;
 
 /**
  * Runs the README's commands on three machines that have systemd, Docker's bridge and the Debian package with its own
- * configuration. Only the subnet and the token are substituted.
+ * configuration. Only the subnet, the token and the prompt for a password are substituted.
  */
 @Tag("system")
 @Tag("selection")
@@ -72,7 +72,8 @@ final class ReadmeClusterIT {
                 command = find(Pattern.quote(command.replace("TOKEN", "")) + "\\S+", output)
                         .group();
             }
-            for (Matcher node = NODE.matcher(parts.group(2)); node.find(); ) {
+            if (command.startsWith("xmpp user add ")) { command = "echo 'her password' | " + command + " --password-file -"; }
+for (Matcher node = NODE.matcher(parts.group(2)); node.find(); ) {
                 output = machines.run(Integer.parseInt(node.group(1)), command);
                 System.out.println(node.group() + "# " + command + "\n" + output);
                 transcript.append(output);
@@ -85,7 +86,7 @@ final class ReadmeClusterIT {
                 expected, output.lines().filter(STABLE_LINE.asMatchPredicate()).toList());
 
         String domain = find("Domain\\s*: (\\S+)", transcript).group(1);
-        machines.run(1, "echo 'her password' | xmpp user add alice@" + domain + " --password-file -");
+        
         TestClient alice = closing.add(
                 TestClient.login(new InetSocketAddress(network.address(3), 5222), domain, "alice", "her password"));
         String bridge = find("Callbridge\\s*: (\\S+)", transcript).group(1) + "." + domain;
