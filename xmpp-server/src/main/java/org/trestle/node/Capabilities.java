@@ -6,16 +6,19 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.certificates.PkiCommands;
 import org.trestle.admin.ssh.SshCommands;
+import org.trestle.auth.accounts.ExpiringAccounts;
 import org.trestle.base.budget.Limit;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.ClusterCertificates;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.feature.apiv1.ApiV1Commands;
 import org.trestle.feature.bytestreams.SocksCapability;
 import org.trestle.feature.calls.admin.CallsCapability;
@@ -39,6 +42,7 @@ import org.trestle.feature.muc.admin.RoomCreationCommands;
 import org.trestle.feature.muc.admin.RoomModerationCommands;
 import org.trestle.feature.muc.admin.RoomSections;
 import org.trestle.feature.muc.admin.RoomsCapability;
+import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
 import org.trestle.feature.push.PushCapability;
@@ -367,6 +371,13 @@ public final class Capabilities {
                 .flatMap(capability -> capability.commands().stream())
                 .<ConsoleCommand<?>>map(CommandDefinition::unbound)
                 .toList());
+    }
+
+    static TableCatalog catalog() {
+        return Capability.catalogOf(declarations())
+                .withTemporaryOwners(
+                        tables -> Stream.concat(ExpiringAccounts.guests(tables), RoomBackup.temporaryRooms(tables))
+                                .collect(Collectors.toSet()));
     }
 
     /** Returns the help texts of the capabilities' meters, by name. */

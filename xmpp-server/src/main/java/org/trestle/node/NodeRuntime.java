@@ -111,7 +111,7 @@ final class NodeRuntime {
         started.add("host network", network);
         NodeAddressUpdater.restore(config, network);
         CompletionStage<ClusterNode> opening = ClusterNode.open(
-                options.cluster().settings(config).withTables(Capability.catalogOf(Capabilities.declarations())),
+                options.cluster().settings(config).withTables(Capabilities.catalog()),
                 loops,
                 loop,
                 machine,

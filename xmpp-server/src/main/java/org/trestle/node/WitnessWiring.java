@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.admin.capability.Capability;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
@@ -143,9 +142,7 @@ final class WitnessWiring {
         EventLoop loop = loops.next();
         MeterRegistry metrics = new SimpleMeterRegistry();
         ClusterNode cluster = NodeRuntime.await(ClusterNode.open(
-                options.cluster()
-                        .settings(options.node())
-                        .withTables(Capability.catalogOf(Capabilities.declarations())),
+                options.cluster().settings(options.node()).withTables(Capabilities.catalog()),
                 loops,
                 loop,
                 new SystemTimers(loop, new BackgroundTaskHealth("timers", metrics)::failed),

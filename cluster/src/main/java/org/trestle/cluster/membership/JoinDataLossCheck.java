@@ -1,12 +1,12 @@
 package org.trestle.cluster.membership;
 
-import java.util.Map;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +39,8 @@ final class JoinDataLossCheck {
     private static final Set<String> ENTERED_LIVE_STATE = Set.of("backup-schedule", "invitations", "store-database");
 
     /** The keys of rows that nobody has entered: the setting that a new node gives itself, which an upgraded cluster lacks, and the results of backups. */
-private static final Map<String, Set<String>> GENERATED_ROWS = Map.of("settings", Set.of("api.cisco_page_sizes"), "backup-schedule", Set.of("state"));
+    private static final Map<String, Set<String>> GENERATED_ROWS =
+            Map.of("settings", Set.of("api.cisco_page_sizes"), "backup-schedule", Set.of("state"));
 
     /**
      * The tables of operator accounts. Only the keys (account names) of their rows are compared with the cluster's
@@ -64,10 +65,11 @@ private static final Map<String, Set<String>> GENERATED_ROWS = Map.of("settings"
      * skipped, because the nodes generate their contents and no operator would miss them.
      */
     CompletionStage<JoinDataLossReport> run(Tables tables, Iterable<String> names) {
+        Set<String> temporary = tables.catalog().temporaryOwners(tables);
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (String name : names) {
             if (isCompared(tables, name)) {
-                done = done.thenCompose(before -> table(name, enteredRows(tables, name)));
+                done = done.thenCompose(before -> table(name, enteredRows(tables, name, temporary)));
             }
         }
         return done.thenApply(all -> losses);
@@ -81,10 +83,11 @@ private static final Map<String, Set<String>> GENERATED_ROWS = Map.of("settings"
 
     /** Returns a digest of everything that a join could lose, or an empty string if there is nothing. */
     static String digest(Tables tables, Set<String> names) {
+        Set<String> temporary = tables.catalog().temporaryOwners(tables);
         MessageDigest digest = Digests.sha256();
         boolean hasData = false;
         for (String name : new TreeSet<>(names)) {
-            List<Row> rows = isCompared(tables, name) ? enteredRows(tables, name) : List.of();
+            List<Row> rows = isCompared(tables, name) ? enteredRows(tables, name, temporary) : List.of();
             if (!rows.isEmpty()) {
                 hasData = true;
                 digest.update(name.getBytes(StandardCharsets.UTF_8));
@@ -103,10 +106,12 @@ private static final Map<String, Set<String>> GENERATED_ROWS = Map.of("settings"
         return tables.get(LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY);
     }
 
-    private static List<Row> enteredRows(Tables tables, String name) {
-        List<Row> rows = tables.rows(name);
+    private static List<Row> enteredRows(Tables tables, String name, Set<String> temporaryOwners) {
         Set<String> generated = GENERATED_ROWS.getOrDefault(name, Set.of());
-return generated.isEmpty() ? rows : rows.stream().filter(row -> !generated.contains(row.key())).toList();
+        return tables.rows(name).stream()
+                .filter(row -> !generated.contains(row.key())
+                        && !temporaryOwners.contains(row.key().split("/", 2)[0]))
+                .toList();
     }
 
     /**

@@ -291,7 +291,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
 
     @Override
     public Tables tables() {
-        return components.tables();
+        return components.tables().withCatalog(components.settings().tables());
     }
 
     @Override

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.sim.LocalTables;
 
 @Tag("slow")
@@ -21,7 +22,8 @@ final class JoinDataLossCheckTest {
     /** The maximum message size of a joining node, less the request's envelope. */
     private static final int MAX_BYTES = (64 << 10) - 256;
 
-    private final LocalTables own = new LocalTables();
+    private final LocalTables own =
+            new LocalTables(TableCatalog.CORE.withTemporaryOwners(tables -> Set.of("guest@example.com")));
     private final LocalTables cluster = new LocalTables();
     private int requests;
     private JoinDataLossCheck comparison;
@@ -95,6 +97,7 @@ final class JoinDataLossCheckTest {
 
     @Test
     void internalRowsAreIgnored() {
+        put(own, "guest@example.com", "gone from the cluster");
         own.commit(Change.of()
                 .put("of-account.last-seen", "user000001@example.com", bytes("yesterday"))
                 .put("connector-leases", "cb1", bytes("held"))

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
@@ -70,6 +71,13 @@ public final class ExpiringAccounts implements AutoCloseable {
                 return now;
             });
         }
+    }
+
+    /** Returns the bare JIDs of all guests. */
+    public static Stream<String> guests(Tables tables) {
+        return tables.rows(AccountStatus.TABLE).stream()
+                .filter(row -> AccountStatus.decode(row).isGuest())
+                .map(Row::key);
     }
 
     /** Lets a guest account expire at once. Does nothing for a permanent account or an unknown JID. */

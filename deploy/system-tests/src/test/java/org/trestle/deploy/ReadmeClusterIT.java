@@ -72,8 +72,10 @@ final class ReadmeClusterIT {
                 command = find(Pattern.quote(command.replace("TOKEN", "")) + "\\S+", output)
                         .group();
             }
-            if (command.startsWith("xmpp user add ")) { command = "echo 'her password' | " + command + " --password-file -"; }
-for (Matcher node = NODE.matcher(parts.group(2)); node.find(); ) {
+            if (command.startsWith("xmpp user add ")) {
+                command = "echo 'her password' | " + command + " --password-file -";
+            }
+            for (Matcher node = NODE.matcher(parts.group(2)); node.find(); ) {
                 output = machines.run(Integer.parseInt(node.group(1)), command);
                 System.out.println(node.group() + "# " + command + "\n" + output);
                 transcript.append(output);
@@ -86,7 +88,7 @@ for (Matcher node = NODE.matcher(parts.group(2)); node.find(); ) {
                 expected, output.lines().filter(STABLE_LINE.asMatchPredicate()).toList());
 
         String domain = find("Domain\\s*: (\\S+)", transcript).group(1);
-        
+
         TestClient alice = closing.add(
                 TestClient.login(new InetSocketAddress(network.address(3), 5222), domain, "alice", "her password"));
         String bridge = find("Callbridge\\s*: (\\S+)", transcript).group(1) + "." + domain;

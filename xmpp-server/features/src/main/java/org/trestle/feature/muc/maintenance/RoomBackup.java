@@ -83,6 +83,13 @@ public final class RoomBackup {
         return rows.iterator();
     }
 
+    /** Returns the JIDs of the rooms that end with their last occupant. */
+    public static Stream<String> temporaryRooms(Tables tables) {
+        return tables.rows(ROOMS).stream()
+                .filter(row -> !Room.decode(row).config().persistent())
+                .map(Row::key);
+    }
+
     private static Set<String> persistentRooms(TablesSnapshot tables) {
         Set<String> persistent = new TreeSet<>();
         tables.rows(ROOMS).forEachRemaining(row -> {
