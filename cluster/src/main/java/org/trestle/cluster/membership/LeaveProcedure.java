@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -37,6 +39,9 @@ final class LeaveProcedure {
     static final String CONFIRMED = "told";
     static final String SWAPPED = "swapped";
     private static final String FORCED = "forced";
+
+    /** These stay with a cluster that continues. This node would otherwise report its copies of the calls as interrupted. */
+    private static final Set<String> RUNNING_CALLS = Set.of("calls", "call-events", "call-event-spaces");
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(300);
     private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(20);
@@ -134,7 +139,11 @@ final class LeaveProcedure {
                     }
                     DurableFiles.deleteTree(directories.left);
                     DurableFiles.deleteTree(directories.next);
-                    copy.save(host.tables(), host.tableNames(), host.forkRecords());
+                    Set<String> kept = new TreeSet<>(host.tableNames());
+                    if (expelled || !skipNotification) {
+                        kept.removeAll(RUNNING_CALLS);
+                    }
+                    copy.save(host.tables(), kept, host.forkRecords());
                     journal.write(new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, BEGUN, facts));
                 })
                 .then("leave: hand over", "", () -> skipNotification ? nothing() : transferLeadership(progress))
