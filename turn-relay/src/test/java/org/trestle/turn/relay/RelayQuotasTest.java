@@ -149,6 +149,7 @@ final class RelayQuotasTest {
         assertEquals(0, sim.socket(port).sent.size());
         List<AllocationView> views = new ArrayList<>();
         sim.relay().forEach(views::add);
+        assertEquals(List.of(PEER.ip()), views.get(1).peers());
         assertEquals(45, views.get(1).counts().packetsDropped());
         assertEquals(15, views.get(1).counts().packetsToPeer());
         assertEquals(1500, views.get(1).counts().bytesToPeer());
