@@ -364,7 +364,10 @@ final class CallHistoryTest {
         receiver.status = 429;
         receiver.retryAfter = "200";
         holdCall();
-        until(() -> received("type").size() == 6);
+        until(() -> {
+            cluster.timers.advance(Duration.ofSeconds(5));
+            return received("type").size() == 6;
+        });
         assertTrue(Duration.between(times.get(0), times.get(1)).toSeconds() >= 200, times::toString);
         assertEquals(
                 List.of("callStarted"), values("type", receiver.requests.get(1).body()));

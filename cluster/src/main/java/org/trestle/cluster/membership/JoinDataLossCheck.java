@@ -38,7 +38,10 @@ final class JoinDataLossCheck {
     /** The only live state that somebody has entered, and would miss. */
     private static final Set<String> ENTERED_LIVE_STATE = Set.of("backup-schedule", "invitations", "store-database");
 
-    /** The keys of rows that nobody has entered: the setting that a new node gives itself, which an upgraded cluster lacks, and the results of backups. */
+    /**
+     * The keys of rows that nobody has entered: the setting that a new node gives itself, which an upgraded cluster lacks,
+     * and the results of backups.
+     */
     private static final Map<String, Set<String>> GENERATED_ROWS =
             Map.of("settings", Set.of("api.cisco_page_sizes"), "backup-schedule", Set.of("state"));
 

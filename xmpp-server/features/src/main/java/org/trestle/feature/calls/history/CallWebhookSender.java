@@ -21,7 +21,8 @@ import org.trestle.store.ArchiveQuery;
 
 /**
  * Posts the undelivered events to the webhook, oldest first. An event is deleted only after the receiver has confirmed it,
- * so the next sender repeats whatever was in flight. Batches grow while the receiver answers quickly, and begin again with one event after a failure, so a slow receiver always makes progress. Calls of {@link #sendOldest} must not overlap.
+ * so the next sender repeats whatever was in flight. Batches grow while the receiver answers quickly, and begin again
+ * with one event after a failure, so a slow receiver always makes progress. Calls of {@link #sendOldest} must not overlap.
  */
 final class CallWebhookSender {
     private static final int FIRST_BATCH_EVENTS = 10;

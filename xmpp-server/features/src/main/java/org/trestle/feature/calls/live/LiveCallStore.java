@@ -149,7 +149,8 @@ public final class LiveCallStore {
 
     /**
      * Moves the call to another bridge if its bridge is unavailable or in a drained site. Unlike {@link #start}, it never
-     * starts a new call, and fails with {@link ErrorCategory#MISSING} if this call has ended. While there is no bridge, it only keeps an interrupted call from ending.
+     * starts a new call, and fails with {@link ErrorCategory#MISSING} if this call has ended. While there is no bridge,
+     * it only keeps an interrupted call from ending.
      */
     public CompletionStage<LiveCall> ensureHosted(LiveCall call) {
         return update(

@@ -67,7 +67,8 @@ public final class AlarmNotifier implements AutoCloseable {
                 timers,
                 Stream.of(
                                 Stream.ofNullable(config.mail()).map(MailChannel::new),
-                                Stream.ofNullable(config.webhook()).map(WebhookChannel::new))
+                                Stream.ofNullable(config.webhook())
+                                        .map(webhook -> new WebhookChannel(timers::now, webhook)))
                         .flatMap(each -> each.map(NotificationChannel.class::cast))
                         .toList(),
                 BoundedExecutors.create("alarms-out", 1, MAX_QUEUED_NOTIFICATIONS),

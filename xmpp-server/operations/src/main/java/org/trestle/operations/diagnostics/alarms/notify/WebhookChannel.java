@@ -3,7 +3,7 @@ package org.trestle.operations.diagnostics.alarms.notify;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
+import java.time.InstantSource;
 import org.trestle.net.outbound.OutboundHttpClient;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Webhook;
@@ -12,7 +12,7 @@ import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Webho
  * Posts notifications as JSON. Redirects are not followed, because they could send an alarm to a host that the operator
  * did not configure.
  */
-record WebhookChannel(Webhook config) implements NotificationChannel {
+record WebhookChannel(InstantSource clock, Webhook config) implements NotificationChannel {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @Override
@@ -31,7 +31,8 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
         Path secret = config.secret();
         String key = secret == null ? null : NotificationCredentialFiles.secret(secret, "secret");
         String identity = notice.id() + notice.event() + notice.at();
-        int status = http.exchange(url.post(body, key, identity, Instant.now())).status();
+        int status =
+                http.exchange(url.post(body, key, identity, clock.instant())).status();
         String refusal = WebhookUrl.refusal(status, "trestle.alarms.webhook.url");
         if (refusal != null) {
             throw new IOException(refusal);

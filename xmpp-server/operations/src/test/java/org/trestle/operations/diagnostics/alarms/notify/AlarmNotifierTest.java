@@ -90,8 +90,8 @@ final class AlarmNotifierTest {
         server.start();
         try {
             String address = "http://127.0.0.1:" + server.getAddress().getPort();
-            NotificationChannel hook =
-                    new WebhookChannel(new NotificationConfig.Webhook(URI.create(address + "/hook"), null, secret));
+            NotificationChannel hook = new WebhookChannel(
+                    Instant::now, new NotificationConfig.Webhook(URI.create(address + "/hook"), null, secret));
             assertEquals("status 204", hook.send(notice(1)));
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec("shared".getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
@@ -99,8 +99,8 @@ final class AlarmNotifierTest {
                     "sha256=" + HexFormat.of().formatHex(mac.doFinal(got.get(1).getBytes(StandardCharsets.UTF_8))),
                     got.get(0));
             assertTrue(got.get(1).startsWith("{\"event\":\"began\",\"id\":\"id1\","), got.get(1));
-            NotificationChannel moved =
-                    new WebhookChannel(new NotificationConfig.Webhook(URI.create(address + "/moved"), null, null));
+            NotificationChannel moved = new WebhookChannel(
+                    Instant::now, new NotificationConfig.Webhook(URI.create(address + "/moved"), null, null));
             assertTrue(assertThrows(IOException.class, () -> moved.send(notice(1)))
                     .getMessage()
                     .contains("status 302"));
@@ -108,8 +108,10 @@ final class AlarmNotifierTest {
         } finally {
             server.stop(0);
         }
-        NotificationChannel gone = new WebhookChannel(new NotificationConfig.Webhook(
-                URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/hook"), null, null));
+        NotificationChannel gone = new WebhookChannel(
+                Instant::now,
+                new NotificationConfig.Webhook(
+                        URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/hook"), null, null));
         assertTrue(assertThrows(IOException.class, () -> gone.send(notice(1)))
                 .getMessage()
                 .startsWith("cannot connect to 127.0.0.1:"));
@@ -218,7 +220,9 @@ final class AlarmNotifierTest {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         Path unreadable = directory.resolve("missing-secret");
         NotificationChannel way = new FailureAlarmingChannel(
-                new WebhookChannel(new NotificationConfig.Webhook(URI.create("http://127.0.0.1:1/"), null, unreadable)),
+                new WebhookChannel(
+                        Instant::now,
+                        new NotificationConfig.Webhook(URI.create("http://127.0.0.1:1/"), null, unreadable)),
                 registry);
         assertThrows(IOException.class, () -> way.send(notice(1)));
         assertEquals(

@@ -137,7 +137,7 @@ final class MailTlsTest {
         server.start();
         try {
             URI url = URI.create("https://localhost:" + server.getAddress().getPort() + "/hook");
-            return new WebhookChannel(new NotificationConfig.Webhook(url, trust, null)).send(NOTICE);
+            return new WebhookChannel(Instant::now, new NotificationConfig.Webhook(url, trust, null)).send(NOTICE);
         } finally {
             server.stop(0);
         }

@@ -135,7 +135,7 @@ final class NotificationReceiversTest {
     }
 
     private static NotificationChannel webhook(String url) {
-        return new WebhookChannel(new Webhook(URI.create(url), null, null));
+        return new WebhookChannel(Instant::now, new Webhook(URI.create(url), null, null));
     }
 
     /** Collects the scheduled retries, so that the test can run them. */
