@@ -1,15 +1,14 @@
 package org.trestle.cluster.node;
 
-import java.math.BigInteger;
+import io.netty.util.NetUtil;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus;
@@ -25,7 +24,7 @@ import org.trestle.cluster.membership.MembershipMetadataTable;
 
 /** Builds the cluster status from this node's current knowledge, also when it has no quorum. */
 final class ClusterStatusBuilder {
-    private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
+
     private static final Comparator<Peer> BY_ADDRESS = Comparator.comparing((Peer peer) -> order(peer.client()))
             .thenComparingInt(peer -> peer.client().port())
             .thenComparing(Peer::id);
@@ -179,13 +178,9 @@ final class ClusterStatusBuilder {
 
     /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */
     private static String order(NodeAddress address) {
-        if (!IPV4.matcher(address.host()).matches()) {
-            return "~" + address.host();
-        }
-        BigInteger number = BigInteger.ZERO;
-        for (String part : address.host().split("\\.", -1)) {
-            number = number.shiftLeft(8).add(new BigInteger(part));
-        }
-        return String.format(Locale.ROOT, "%012d", number);
+        byte[] octets = NetUtil.isValidIpV4Address(address.host())
+                ? NetUtil.createByteArrayFromIpAddressString(address.host())
+                : null;
+        return octets == null ? "~" + address.host() : HexFormat.of().formatHex(octets);
     }
 }
