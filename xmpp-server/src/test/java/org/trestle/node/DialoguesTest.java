@@ -175,6 +175,8 @@ final class DialoguesTest {
             case "both sites have taken over" -> node.machines.takeOverTwice(node.sites);
             case "a clone of the second node runs" -> node.machines.cloneSecond();
             case "this node is a clone" -> node.machines.becomeClone();
+            case "the second node has a wrong MTU" -> node.status = TestClusterStatuses.withWrongMtu(FakeNode.SECOND);
+            case "this node has a wrong MTU" -> node.status = TestClusterStatuses.withWrongMtu(FakeNode.SELF);
             case "all addresses have changed" -> node.machines.moveAll();
             case "three nodes up" -> node.status = TestClusterStatuses.allUp(FakeNode.SELF);
             case "follower" ->

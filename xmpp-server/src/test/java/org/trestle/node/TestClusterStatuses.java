@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
@@ -97,6 +98,34 @@ final class TestClusterStatuses {
                         List.of(
                                 new ReplicatedStateMemoryUsage.Part("messages", 49 << 20, 50 << 20),
                                 new ReplicatedStateMemoryUsage.Part("accounts", 21 << 20, 41 << 20))));
+    }
+
+    /** The third node leads, and {@code out} has given up its clients. */
+    static ClusterStatus withWrongMtu(NodeId out) {
+        List<ClusterStatus.Peer> peers = new ArrayList<>();
+        List<BrokenLink> links = new ArrayList<>();
+        for (NodeId id : List.of(FakeNode.SELF, FakeNode.SECOND, FakeNode.THIRD)) {
+            peers.add(peer(id, peers.size() + 1, !id.equals(out), Duration.ZERO));
+            if (!id.equals(out)) {
+                links.add(new BrokenLink(out, id, BrokenLink.Fault.NO_LARGE_PACKETS, true));
+            }
+        }
+        NodeRole role = out.equals(FakeNode.SELF) ? NodeRole.NO_QUORUM : NodeRole.FOLLOWER;
+        return new ClusterStatus(
+                FakeNode.SELF,
+                true,
+                role,
+                4,
+                FakeNode.THIRD,
+                null,
+                null,
+                1234,
+                peers,
+                null,
+                null,
+                null,
+                List.of(),
+                links);
     }
 
     static ClusterStatus allUp(NodeId leader) {

@@ -56,6 +56,7 @@ final class Faults {
 
         static final List<Kind> OF_ONE_NODE = List.copyOf(EnumSet.range(CRASH, QUORUM_LOSS));
 
+        static final List<Kind> WITHOUT_SITES = List.copyOf(EnumSet.range(CRASH, CLUSTER_PAUSE));
         static final List<Kind> OF_SITE = List.copyOf(EnumSet.range(SITE_CRASH, SITE_LINK));
 
         static final List<Kind> OF_WITNESS =
@@ -179,11 +180,11 @@ final class Faults {
         return pending == 0;
     }
 
-    /** Begins an episode with one fault of any node, and no broken connection. */
+    /** Begins an episode with any one fault, and no broken connection. */
     void beginSingleFault() {
         lost.clear();
         faultsInEpisode = 0;
-        scheduleAny(world.any(cluster.nodes()), 0);
+        schedule(world.any(cluster.nodes()), world.any(Kind.WITHOUT_SITES), 0);
     }
 
     void beginEpisode(Theme theme) {
@@ -322,6 +323,7 @@ final class Faults {
             if (node.placement().witness()) {
                 checkNothingElseIsLost(node);
             }
+            // The faults of several nodes record their outages themselves.
             if (kind.isOutage() && Kind.OF_ONE_NODE.contains(kind)) {
                 recordOutage(kind, node, beginMicros);
             }
