@@ -11,6 +11,8 @@ public record BrokenLink(NodeId node, NodeId peer, Fault fault, boolean withdraw
         NO_PACKETS,
         /** Small packets pass, which indicates a wrong MTU. */
         NO_LARGE_PACKETS,
+        /** Only one of the two members can connect to the other, which indicates a firewall. */
+        ONE_DIRECTION,
         /** The link works again, but has not done so for long enough. */
         UNSTABLE
     }

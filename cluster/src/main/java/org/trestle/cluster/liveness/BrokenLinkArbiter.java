@@ -25,7 +25,7 @@ final class BrokenLinkArbiter {
         /** For how long each of its links has been reported by both ends, while both were up. */
         final Map<NodeId, Duration> confirmedFor = new TreeMap<>();
 
-        LinkReport report = new LinkReport(Map.of());
+        LinkReport report = LinkReport.EMPTY;
         long receivedNanos;
         /** The epoch that this node has told the member to end. The choice stands, so that both ends never withdraw. */
         long epochToEnd;

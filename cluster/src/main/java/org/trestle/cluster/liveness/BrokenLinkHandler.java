@@ -1,6 +1,7 @@
 package org.trestle.cluster.liveness;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +25,7 @@ import org.trestle.cluster.transport.PeerTransport;
  * Takes this node out of service while it cannot exchange data with another one that serves, although both have a quorum.
  * Their clients could not reach each other.
  *
- * <p>The node reports the findings of its {@link LinkProber}, and the leader's {@link BrokenLinkArbiter} answers one end
+ * <p>The node reports the findings of its {@link LinkProber}, and the leader's {@link BrokenLinkArbiter} tells one end
  * of the link that it must withdraw. That node fences itself, is declared lost, and keeps voting. It returns when the
  * link has worked for a while, or when the other end no longer serves. The public methods are thread-safe, and everything
  * else runs on the control executor.
@@ -62,6 +63,7 @@ public final class BrokenLinkHandler {
     private final LinkProber prober;
     private final BrokenLinkArbiter arbiter;
     private final Map<NodeId, Rival> rivals = new TreeMap<>();
+    private final Set<NodeId> answeringReports = new HashSet<>();
     private volatile List<BrokenLink> brokenLinks = List.of();
     private long epochToEnd;
     private int earlierWithdrawals;
@@ -86,12 +88,16 @@ public final class BrokenLinkHandler {
         this.lease = liveness.timing().lease();
         this.loop = loop;
         this.suspendRaft = suspendRaft;
-        prober = new LinkProber(transport, members, lease, loop);
+        prober = new LinkProber(transport, members, liveness.timing(), loop);
         arbiter = new BrokenLinkArbiter(transport.self(), members, standbys, liveness.timing(), timers);
         transport.handle(
                 SUBJECT,
                 (from, body) -> CompletableFuture.supplyAsync(
-                        () -> answer(from, LinkReport.decode(body)).encode(), loop));
+                        () -> {
+                            receive(from, LinkReport.decode(body));
+                            return reportFor(from).encode();
+                        },
+                        loop));
         liveness.onPingRound(this::round);
     }
 
@@ -108,46 +114,67 @@ public final class BrokenLinkHandler {
             checkRivals(interval);
         }
         avoidLeadership();
-        LinkReport report = report();
-        boolean matters = report.links().keySet().stream().anyMatch(members::isUp);
+        answeringReports.retainAll(members.members());
+        boolean matters = links().keySet().stream().anyMatch(member -> members.isUp(member) || isHeard(member, lease));
         if (matters || hasReported) {
-            members.members().forEach(member -> send(member, report).thenAcceptAsync(this::onAnswer, loop));
+            members.members().forEach(this::exchangeReports);
         }
         hasReported = matters;
         brokenLinks = arbiter.brokenLinks();
     }
 
-    private LinkReport report() {
+    private Map<NodeId, LinkReport.Link> links() {
         Map<NodeId, LinkReport.Link> links = new TreeMap<>();
-        rivals.keySet()
-                .forEach(
-                        rival -> links.put(rival, new LinkReport.Link(BrokenLink.Fault.UNSTABLE, Duration.ZERO, true)));
-        prober.failing().forEach((member, time) -> {
-            BrokenLink.Fault fault =
-                    isHeard(member, lease) ? BrokenLink.Fault.NO_LARGE_PACKETS : BrokenLink.Fault.NO_PACKETS;
-            links.put(member, new LinkReport.Link(fault, time, rivals.containsKey(member)));
-        });
-        return new LinkReport(links);
+        for (NodeId rival : rivals.keySet()) {
+            links.put(rival, new LinkReport.Link(BrokenLink.Fault.UNSTABLE, Duration.ZERO, true));
+        }
+        prober.failing()
+                .forEach((member, time) ->
+                        links.put(member, new LinkReport.Link(diagnose(member), time, rivals.containsKey(member))));
+        return links;
     }
 
-    private CompletionStage<LinkReport.Answer> send(NodeId member, LinkReport report) {
-        return member.equals(transport.self())
-                ? CompletableFuture.completedFuture(answer(member, report))
-                : transport
-                        .request(member, SUBJECT, report.encode(), lease.dividedBy(2))
-                        .thenApply(LinkReport.Answer::decode);
+    private BrokenLink.Fault diagnose(NodeId member) {
+        if (!isHeard(member, lease)) {
+            return BrokenLink.Fault.NO_PACKETS;
+        }
+        return prober.isUnanswered(member) && answeringReports.contains(member)
+                ? BrokenLink.Fault.NO_LARGE_PACKETS
+                : BrokenLink.Fault.ONE_DIRECTION;
     }
 
-    private LinkReport.Answer answer(NodeId from, LinkReport report) {
-        arbiter.record(from, report);
-        brokenLinks = arbiter.brokenLinks();
+    private LinkReport reportFor(NodeId recipient) {
         // A witness leads only for a moment, and its successor could choose differently.
         boolean decides = log.status().leading() && liveness.serving() && !members.isWitness(transport.self());
-        return new LinkReport.Answer(
-                decides ? arbiter.decide(from) : Liveness.NONE,
+        long withdrawnEpoch = liveness.withdrawnEpoch();
+        return new LinkReport(
+                links(),
                 members.members().stream()
                         .filter(member -> member.equals(transport.self()) || isHeard(member, HEARD_WITHIN))
-                        .toList());
+                        .toList(),
+                // A node that gets no entries may know its latest epoch only from the leader.
+                withdrawnEpoch == Liveness.NONE ? Liveness.NONE : Math.max(withdrawnEpoch, epochToEnd),
+                decides ? arbiter.decide(recipient) : Liveness.NONE);
+    }
+
+    /** Completes with the member's report. */
+    private CompletionStage<LinkReport> exchangeReports(NodeId member) {
+        LinkReport own = reportFor(member);
+        CompletionStage<LinkReport> answer = member.equals(transport.self())
+                ? CompletableFuture.completedFuture(own)
+                : transport
+                        .request(member, SUBJECT, own.encode(), lease.dividedBy(2))
+                        .thenApply(LinkReport::decode);
+        return answer.whenCompleteAsync(
+                (report, failure) -> {
+                    if (failure == null) {
+                        answeringReports.add(member);
+                        receive(member, report);
+                    } else {
+                        answeringReports.remove(member);
+                    }
+                },
+                loop);
     }
 
     private boolean isHeard(NodeId member, Duration within) {
@@ -155,19 +182,25 @@ public final class BrokenLinkHandler {
         return silence != null && silence.compareTo(within) < 0;
     }
 
-    private void onAnswer(LinkReport.Answer answer) {
+    private void receive(NodeId from, LinkReport report) {
+        arbiter.record(from, report);
+        brokenLinks = arbiter.brokenLinks();
+        if (report.withdrawnEpoch() != Liveness.NONE) {
+            liveness.recordWithdrawal(from, report.withdrawnEpoch());
+        }
         rivals.forEach((member, rival) -> {
-            if (answer.heard().contains(member)) {
+            if (report.heard().contains(member)) {
                 rival.silentFor = Duration.ZERO;
             }
         });
         boolean wasInService = rivals.isEmpty();
-        if (wasInService && answer.epochToEnd() == Liveness.NONE) {
+        if (wasInService
+                && (report.epochToEnd() == Liveness.NONE || members.ended(transport.self(), report.epochToEnd()))) {
             return;
         }
-        epochToEnd = Math.max(epochToEnd, answer.epochToEnd());
+        epochToEnd = Math.max(epochToEnd, report.epochToEnd());
         prober.failing().forEach((member, time) -> {
-            if (time.compareTo(lease) >= 0 && serves(member) && answer.heard().contains(member)) {
+            if (time.compareTo(lease) >= 0 && serves(member) && report.heard().contains(member)) {
                 rivals.putIfAbsent(member, new Rival());
             }
         });
@@ -185,8 +218,7 @@ public final class BrokenLinkHandler {
         inServiceFor = Duration.ZERO;
         liveness.withdraw(NodeDownReason.LINK_BROKEN, true);
         avoidLeadership();
-        LinkReport report = report();
-        members.members().forEach(member -> send(member, report));
+        members.members().forEach(this::exchangeReports);
         LOG.warn(
                 "fenced: this node cannot exchange data with {}; it leaves its clients to the other nodes until that"
                         + " has worked for {} s; check the firewalls, the routes and the MTU",
@@ -207,8 +239,6 @@ public final class BrokenLinkHandler {
         if (rivals.isEmpty()) {
             LOG.info("this node reaches all nodes that serve, and accepts clients again");
             liveness.withdraw(NodeDownReason.LINK_BROKEN, false);
-        } else {
-            liveness.announceWithdrawal(epochToEnd);
         }
     }
 
@@ -231,8 +261,7 @@ public final class BrokenLinkHandler {
     }
 
     private CompletionStage<Boolean> isFaultOfStandby(NodeId standby) {
-        LinkReport report = report();
-        Duration failingFor = report.failingFor(standby);
+        Duration failingFor = prober.failing().getOrDefault(standby, Duration.ZERO);
         if (!members.detectsPartialFailures()
                 || (failingFor.isZero() && isHeard(standby, HEARD_WITHIN))
                 || failingFor.compareTo(lease.multipliedBy(MAX_LEASES_FOR_REPAIR)) > 0) {
@@ -241,7 +270,7 @@ public final class BrokenLinkHandler {
         NodeId leader = log.status().leader();
         return leader == null
                 ? CompletableFuture.completedFuture(false)
-                : send(leader, report)
+                : exchangeReports(leader)
                         .handle((answer, failure) ->
                                 failure == null && !answer.heard().contains(standby));
     }

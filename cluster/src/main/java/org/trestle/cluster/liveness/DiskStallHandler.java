@@ -96,7 +96,7 @@ public final class DiskStallHandler {
         boolean suspends = stalled && healthy > voters / 2;
         suspendRaft.accept(suspends);
         liveness.withdraw(NodeDownReason.DISK_STALLED, withdraws);
-        liveness.announceWithdrawal(Liveness.NONE);
+        liveness.announceWithdrawal();
         if (withdraws && !suspends && status.leading() && timers.nanos() - nextTransferNanos >= 0) {
             nextTransferNanos = timers.nanos() + TRANSFER_INTERVAL.toNanos();
             log.transferLeadership();

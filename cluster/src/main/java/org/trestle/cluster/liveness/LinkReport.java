@@ -11,54 +11,38 @@ import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * What a member tells all others in every ping round while one of its links fails.
+ * What a member tells all others in every ping round while one of its links fails. Each answers with its own report,
+ * so it does not matter which of two members can connect.
  *
- * @param links the members that do not answer its probes, or because of which it stays out of service
+ * @param links the members to which its link fails, or because of which it stays out of service
+ * @param heard the members from which it has just received something
+ * @param withdrawnEpoch the epoch that it has given up, or 0
+ * @param epochToEnd the recipient's epoch if the sender leads and wants it to give up its clients, or else 0
  */
 @SuppressWarnings("EnumOrdinal") // Fault documents that its ordinals are part of the protocol.
-record LinkReport(Map<NodeId, Link> links) {
+record LinkReport(Map<NodeId, Link> links, List<NodeId> heard, long withdrawnEpoch, long epochToEnd) {
+    static final LinkReport EMPTY = new LinkReport(Map.of(), List.of(), Liveness.NONE, Liveness.NONE);
+
     private static final int LINK_BYTES = 2 * Long.BYTES + 2;
 
     /** @param causesWithdrawal whether the reporting member stays out of service because of this link */
     record Link(BrokenLink.Fault fault, Duration failingFor, boolean causesWithdrawal) {}
 
-    /**
-     * The answer to a report.
-     *
-     * @param epochToEnd the reporting member's epoch if the leader wants it to give up its clients, or else 0
-     * @param heard the members from which the answering one has just received something
-     */
-    record Answer(long epochToEnd, List<NodeId> heard) {
-        byte[] encode() {
-            ByteBuffer out =
-                    ByteBuffer.allocate(Long.BYTES * (1 + heard.size())).putLong(epochToEnd);
-            heard.forEach(member -> putNode(out, member));
-            return out.array();
-        }
-
-        static Answer decode(byte[] bytes) {
-            ByteBuffer in = ByteBuffer.wrap(bytes);
-            long epochToEnd = in.getLong();
-            List<NodeId> heard = new ArrayList<>();
-            while (in.hasRemaining()) {
-                heard.add(getNode(in));
-            }
-            return new Answer(epochToEnd, heard);
-        }
-    }
-
     boolean isWithdrawn() {
         return links.values().stream().anyMatch(Link::causesWithdrawal);
     }
 
-    /** Returns for how long the member has not answered, which is zero if its link works. */
+    /** Returns for how long the link to the member has failed, which is zero if it works. */
     Duration failingFor(NodeId member) {
         Link link = links.get(member);
         return link == null ? Duration.ZERO : link.failingFor;
     }
 
     byte[] encode() {
-        ByteBuffer out = ByteBuffer.allocate(LINK_BYTES * links.size());
+        ByteBuffer out =
+                ByteBuffer.allocate(Integer.BYTES + Long.BYTES * (2 + heard.size()) + LINK_BYTES * links.size());
+        out.putLong(withdrawnEpoch).putLong(epochToEnd).putInt(heard.size());
+        heard.forEach(member -> putNode(out, member));
         links.forEach((member, link) -> putNode(out, member)
                 .put((byte) link.fault.ordinal())
                 .putLong(link.failingFor.toMillis())
@@ -68,13 +52,19 @@ record LinkReport(Map<NodeId, Link> links) {
 
     static LinkReport decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
+        long withdrawnEpoch = in.getLong();
+        long epochToEnd = in.getLong();
+        List<NodeId> heard = new ArrayList<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            heard.add(getNode(in));
+        }
         Map<NodeId, Link> links = new TreeMap<>();
         while (in.hasRemaining()) {
             links.put(
                     getNode(in),
                     new Link(BrokenLink.Fault.values()[in.get()], Duration.ofMillis(in.getLong()), in.get() != 0));
         }
-        return new LinkReport(links);
+        return new LinkReport(links, heard, withdrawnEpoch, epochToEnd);
     }
 
     private static ByteBuffer putNode(ByteBuffer out, NodeId node) {

@@ -39,7 +39,7 @@ public final class Liveness implements AutoCloseable {
     private static final int PINGS_TO_BE_UP = 3;
 
     /** The ping interval is multiplied by this factor while no client is connected. */
-    private static final int IDLE_PING_FACTOR = 2;
+    static final int IDLE_PING_FACTOR = 2;
 
     private static final int CHECKS_PER_LEASE = 20;
 
@@ -353,16 +353,23 @@ public final class Liveness implements AutoCloseable {
         }
     }
 
-    /**
-     * Announces the end of a withdrawn node's epoch, so that the others take over its sessions. The caller repeats this
-     * regularly, on the control executor.
-     *
-     * @param knownToLeader the epoch that the leader has named, which a node that gets no entries may not know, or 0
-     */
-    void announceWithdrawal(long knownToLeader) {
-        if (withdrawn && timers.nanos() - withdrawnSince >= WITHDRAWAL_DELAY.toNanos()) {
-            pings.leave(Math.max(knownToLeader, Math.max(lastEpoch, members.epoch(transport.self()))));
+    /** Returns the epoch that this node has given up, once the others may take over its sessions, and otherwise 0. */
+    long withdrawnEpoch() {
+        return withdrawn && timers.nanos() - withdrawnSince >= WITHDRAWAL_DELAY.toNanos()
+                ? Math.max(lastEpoch, members.epoch(transport.self()))
+                : NONE;
+    }
+
+    /** Tells all members the {@link #withdrawnEpoch}. The caller repeats this regularly, on the control executor. */
+    void announceWithdrawal() {
+        if (withdrawnEpoch() != NONE) {
+            pings.leave(withdrawnEpoch());
         }
+    }
+
+    /** Records that a member has given up an epoch, so that the leader declares it lost at once. */
+    void recordWithdrawal(NodeId member, long epoch) {
+        pings.recordLeave(member, epoch);
     }
 
     /** Passes the ping interval to {@code task} in every ping round, on the control executor. */

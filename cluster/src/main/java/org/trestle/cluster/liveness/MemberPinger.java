@@ -101,9 +101,7 @@ final class MemberPinger {
         });
         transport.handle(LEAVE, (from, body) -> {
             if (body.length == Long.BYTES) {
-                long epoch = ByteBuffer.wrap(body).getLong();
-                seen.merge(from, MemberContact.NOTHING.left(epoch), (old, fresh) -> old.left(epoch));
-                onChange.run();
+                recordLeave(from, ByteBuffer.wrap(body).getLong());
             }
             return CompletableFuture.completedFuture(new byte[0]);
         });
@@ -189,6 +187,12 @@ final class MemberPinger {
                 transport.request(member, LEAVE, body, timeout);
             }
         }
+    }
+
+    /** Records that a member has announced the end of its epoch. */
+    void recordLeave(NodeId member, long epoch) {
+        seen.merge(member, MemberContact.NOTHING.left(epoch), (old, fresh) -> old.left(epoch));
+        onChange.run();
     }
 
     /** Records the applied index that a member has reported. */

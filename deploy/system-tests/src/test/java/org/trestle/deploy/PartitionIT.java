@@ -157,6 +157,12 @@ final class PartitionIT {
         assertOneWithdraws(List.of(cluster.leader()), "meta length > 1450", "only small packets");
     }
 
+    @Test
+    void aLeaderWhoseClusterPortIsClosedGivesUpItsClients() throws Exception {
+        NodeProcess leader = cluster.leader();
+        assertOneWithdraws(List.of(leader), "tcp dport " + leader.clusterPort(), "only one direction");
+    }
+
     /** Drops incoming packets of the first candidate. One of the candidates must stop serving until that ends. */
     private void assertOneWithdraws(List<NodeProcess> candidates, String packets, String diagnosis) throws Exception {
         int number = cluster.nodes().indexOf(candidates.get(0)) + 1;

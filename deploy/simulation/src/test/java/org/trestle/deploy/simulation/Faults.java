@@ -47,6 +47,8 @@ final class Faults {
         LASTING_BROKEN_LINK,
         /** Large packets are lost for as long, between two nodes, two sites, or one node and all others. */
         WRONG_MTU,
+        /** Like {@link #WRONG_MTU}, but one side cannot connect to the other. */
+        ONE_SIDED_FIREWALL,
         CLUSTER_PAUSE,
         SITE_CRASH,
         SITE_POWER_LOSS,
@@ -356,7 +358,7 @@ final class Faults {
                     end.run();
                 });
             }
-            case LASTING_BROKEN_LINK, WRONG_MTU -> breakLinks(kind, node, end);
+            case LASTING_BROKEN_LINK, WRONG_MTU, ONE_SIDED_FIREWALL -> breakLinks(kind, node, end);
             case CLUSTER_PAUSE -> pauseCluster(node, end);
             case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
@@ -444,14 +446,16 @@ final class Faults {
 
     /** Breaks the links between two groups. That counts as one {@link Kind#BROKEN_LINK}, so it is no double failure. */
     private void breakLinks(Kind kind, SimNode node, Runnable end) {
-        boolean isMtu = kind == Kind.WRONG_MTU;
-        boolean isOfGroup = isMtu && world.chance(60);
+        boolean isOfGroup = kind != Kind.LASTING_BROKEN_LINK && world.chance(60);
         List<SimNode> one =
                 isOfGroup && cluster.layout().hasSites() && world.chance(50) ? cluster.siteOf(node) : List.of(node);
         List<SimNode> rest = without(cluster.nodes(), one);
         List<SimNode> other = isOfGroup ? rest : List.of(world.any(rest));
-        BiFunction<NodeId, NodeId, Runnable> block =
-                isMtu ? cluster.fabric()::blockLargePackets : cluster.fabric()::block;
+        BiFunction<NodeId, NodeId, Runnable> block = switch (kind) {
+            case WRONG_MTU -> cluster.fabric()::blockLargePackets;
+            case ONE_SIDED_FIREWALL -> cluster.fabric()::blockConnections;
+            default -> cluster.fabric()::block;
+        };
         long beginMicros = world.nanos() / 1_000;
         int millis = LINK_REPAIRED_AFTER_MILLIS + world.random().nextInt(100, 1_000);
         if (detectsPartialFailures()) {
@@ -459,8 +463,9 @@ final class Faults {
         } else {
             millis = durationMillis();
         }
+        boolean bothWays = kind == Kind.LASTING_BROKEN_LINK || (kind == Kind.WRONG_MTU && world.chance(50));
         boolean isOutbound = world.chance(50);
-        partition(isOutbound ? one : other, isOutbound ? other : one, !isMtu || world.chance(50), block, millis, () -> {
+        partition(isOutbound ? one : other, isOutbound ? other : one, bothWays, block, millis, () -> {
             recordOutage(Kind.BROKEN_LINK, node, beginMicros);
             end.run();
         });

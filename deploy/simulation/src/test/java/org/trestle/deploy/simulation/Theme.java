@@ -27,8 +27,8 @@ enum Theme {
     CONNECTOR_FAILOVER(Kind.OF_ONE_NODE),
     /** Clocks jump far ahead or back. */
     CLOCK_JUMP(Kind.CLOCK_JUMP),
-    /** Two nodes that have a quorum cannot exchange any packets, or no large ones. */
-    HALF_BROKEN_LINK(Kind.LASTING_BROKEN_LINK, Kind.WRONG_MTU),
+    /** Two nodes that have a quorum exchange no packets or only small ones, or only one of them can connect. */
+    HALF_BROKEN_LINK(Kind.LASTING_BROKEN_LINK, Kind.WRONG_MTU, Kind.ONE_SIDED_FIREWALL),
     /** All members are paused at about the same time, as by a snapshot of their virtual machines. */
     CLUSTER_PAUSE(Kind.CLUSTER_PAUSE),
     ANYTHING(Kind.OF_ONE_NODE),

@@ -28,7 +28,7 @@ public record Alarm(String type, String about, String reason, String description
     public static final String PEER_CLONED = "xmppClusterPeerCloned";
 
     /**
-     * Two running members cannot exchange packets, or only small ones. One of them leaves its clients to the other nodes,
+     * Two running members cannot exchange packets, or only small ones, or only one can connect. One of them leaves its clients to the other nodes,
      * unless the link leads to a witness.
      */
     public static final String LINK_BROKEN = "xmppClusterLinkBroken";

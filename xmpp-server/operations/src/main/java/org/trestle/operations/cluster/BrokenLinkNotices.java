@@ -35,6 +35,7 @@ public final class BrokenLinkNotices {
         String fault = switch (links.get(0).fault()) {
             case NO_PACKETS -> " cannot reach ";
             case NO_LARGE_PACKETS -> " can exchange only small packets with ";
+            case ONE_DIRECTION -> " has connections in only one direction with ";
             case UNSTABLE -> " has only just regained its link to ";
         };
         return "the node " + node + fault
@@ -44,7 +45,7 @@ public final class BrokenLinkNotices {
 
     public static String remedy(List<BrokenLink> links) {
         return switch (links.get(0).fault()) {
-            case NO_PACKETS ->
+            case NO_PACKETS, ONE_DIRECTION ->
                 "check the firewalls and routes between their cluster ports; the nodes then recover by themselves";
             case NO_LARGE_PACKETS ->
                 "lower the MTU of their interfaces to that of the path between them, or let ICMP pass there; the nodes then recover by themselves";

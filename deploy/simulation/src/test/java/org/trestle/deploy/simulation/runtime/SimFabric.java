@@ -19,6 +19,7 @@ public final class SimFabric {
     private final Map<NodeId, SimTransport> transports = new LinkedHashMap<>();
     private final List<Direction> blocked = new ArrayList<>();
     private final List<Direction> wrongMtu = new ArrayList<>();
+    private final List<Direction> closedPorts = new ArrayList<>();
     private final List<SimWire> wires = new ArrayList<>();
     private final Map<NodeId, String> sites = new HashMap<>();
     private long siteDelayNanos;
@@ -52,6 +53,15 @@ public final class SimFabric {
     /** Like {@link #block}, but only for full-sized packets, as a wrong MTU does. */
     public Runnable blockLargePackets(NodeId from, NodeId to) {
         return addFault(wrongMtu, new Direction(from, to));
+    }
+
+    /** Like {@link #block}, but loses only what {@code from} sends on its own connections, as a stateful firewall does. */
+    public Runnable blockConnections(NodeId from, NodeId to) {
+        return addFault(closedPorts, new Direction(from, to));
+    }
+
+    boolean mayConnect(NodeId from, NodeId to) {
+        return closedPorts.isEmpty() || !closedPorts.contains(new Direction(from, to));
     }
 
     private Runnable addFault(List<Direction> faults, Direction direction) {

@@ -199,6 +199,9 @@ public final class SimTransport implements PeerTransport {
             deadline.cancel();
             peer(to).onExit.remove(broken);
         });
+        if (!fabric.mayConnect(self, to)) {
+            return answer;
+        }
         carry(
                 target,
                 lane,
@@ -233,6 +236,9 @@ public final class SimTransport implements PeerTransport {
         SimTransport target = fabric.transport(to);
         if (target == null || !writable(to)) {
             return false;
+        }
+        if (!fabric.mayConnect(self, to)) {
+            return true;
         }
         carry(target, lane(), bytes, () -> {
             BiConsumer<NodeId, ByteBuf> receiver = target.port.receivers.get(subject);
