@@ -98,7 +98,7 @@ public final class SlowDiskScenarios implements AutoCloseable {
         assertEquals(node(1), leader());
     }
 
-    /** Only the followers restart if they are a quorum, because the leader's log would hide an early acknowledgement. */
+    /** One node stays down at first, because its log could hide an early acknowledgement. */
     public void aPowerFailureLosesNothingAcknowledged() {
         slowDown();
         for (int round = 0; round < 4; round++) {
@@ -119,6 +119,47 @@ public final class SlowDiskScenarios implements AutoCloseable {
             assertTrue(leader().ledger.tally.words().containsAll(acknowledged), "round " + round);
             cluster.start(absent.number, Start.RESUME);
         }
+    }
+
+    public void aFollowerRecoversWithAHistoryBeyondItsLog() {
+        loseAppliedEntries(() -> {});
+    }
+
+    public void aFollowerRecoversWithASnapshotBeyondItsLog() {
+        for (int i = 0; i < 4; i++) { // A snapshot needs a full segment.
+            cluster.await(
+                    "a command",
+                    node(1).log().submit((i + "x".repeat(40_000)).getBytes(StandardCharsets.UTF_8)),
+                    TIMEOUT);
+        }
+        loseAppliedEntries(() -> {
+            cluster.await("a snapshot", node(3).log().compact(), TIMEOUT.multipliedBy(3));
+            RaftContext raft = node(3).log().context();
+            assertTrue(new RaftSafetyGuards(raft).snapshotIndex()
+                    > CachingRaftLog.flusherOf(raft).flushedIndex());
+        });
+    }
+
+    /** The third node applies entries that never reach its disk. It must then be an ordinary follower that is behind. */
+    private void loseAppliedEntries(Runnable beforePowerFailure) {
+        List<Node> diverged = new ArrayList<>();
+        cluster.onDivergence = diverged::add;
+        slowDown();
+        medianMillis(cluster.alive(), 100, 60);
+        cluster.flushTime = node -> Duration.ofMinutes(node.number == 3 ? 5 : 0);
+        medianMillis(List.of(node(3)), 100, 20);
+        long applied = node(3).log().context().getLastApplied();
+        beforePowerFailure.run();
+        cluster.alive().forEach(cluster::cutPower);
+
+        slowDown();
+        assertTrue(cluster.start(3, Start.RESUME).log().context().getLogWriter().getLastIndex() < applied);
+        cluster.start(2, Start.RESUME).log().avoidLeadership(true); // The third node gets the first chance.
+        assertTrue(cluster.timers.advanceUntil(() -> node(3).log().status().leader() != null, TIMEOUT));
+        assertEquals(node(2).id, node(3).log().status().leader());
+        cluster.await("a command", submit(node(3)), TIMEOUT);
+        assertTrue(node(3).ledger.tally.words().containsAll(acknowledged));
+        assertEquals(List.of(), diverged);
     }
 
     public void anEntryThatIsReplacedDuringItsFlushIsNotAcknowledged() {

@@ -20,6 +20,8 @@ final class SlowDiskTest {
         "theLeaderHandsOverOnce, 30 0 0",
         "theLeaderStays, 30 30 30",
         "aPowerFailureLosesNothingAcknowledged, 10 30 30",
+        "aFollowerRecoversWithAHistoryBeyondItsLog, 0 0 30",
+        "aFollowerRecoversWithASnapshotBeyondItsLog, 0 0 30",
         "anEntryThatIsReplacedDuringItsFlushIsNotAcknowledged, 0 0 30",
         "aDistantFollowerThatCompletesTheQuorumWaitsForItsDisk, 0 0 30"
     })
