@@ -44,6 +44,22 @@ final class StoreCatchUpTest extends StoreFixture {
         assertEquals(List.of("1", "2", "3"), texts(0, ALICE));
     }
 
+    /** A follower applies entries before it has flushed them, so a power failure can leave this state. */
+    @Test
+    void aFileThatIsAheadOfTheLogIsKept() throws Exception {
+        start(2);
+        chat("1");
+        chat("2");
+        cluster.node(1).stop();
+        cluster.node(1).startWithoutLast(1);
+        assertEquals(StoreHealth.State.COMPLETE, state(1));
+
+        cluster.node(1).receiveLast(1);
+        chat("3");
+        cluster.node(0).stop();
+        assertEquals(List.of("1", "2", "3"), texts(1, ALICE));
+    }
+
     @Test
     void aWipedNodeForwardsReadsUntilItHasCopiedEverything() throws Exception {
         start(2);

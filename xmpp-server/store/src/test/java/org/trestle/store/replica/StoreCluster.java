@@ -200,11 +200,25 @@ public final class StoreCluster implements AutoCloseable, Timers {
 
         /** Starts the node and replays the whole log. */
         public void start() {
+            startWithoutLast(0);
+        }
+
+        /** Starts the node with a log that has lost its last entries. */
+        public void startWithoutLast(int lost) {
             create();
-            for (int i = 0; i < entries.size(); i++) {
+            replay(0, entries.size() - lost);
+            serve();
+        }
+
+        /** Applies the entries that {@link #startWithoutLast} has left out. Nothing may have been committed since. */
+        public void receiveLast(int lost) {
+            replay(entries.size() - lost, entries.size());
+        }
+
+        private void replay(int from, int to) {
+            for (int i = from; i < to; i++) {
                 state.apply(i + 1, entries.get(i));
             }
-            serve();
         }
 
         /** Starts the node with another node's snapshot, as if the log had been compacted. */
