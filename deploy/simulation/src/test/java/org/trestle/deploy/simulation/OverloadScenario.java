@@ -43,7 +43,7 @@ public final class OverloadScenario implements Simulator {
         if (withMessages && cluster.nodes().stream().noneMatch(SimNode::reportsOverload)) {
             world.fail("no node reports the overload");
         }
-        workload.awaitAnswers();
+        workload.drainBacklog();
         long quietMillis = workload.quiet().stream()
                 .mapToLong(RoomSender::longestWaitMillis)
                 .max()

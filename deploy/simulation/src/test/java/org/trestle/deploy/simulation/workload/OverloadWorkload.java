@@ -45,7 +45,7 @@ public final class OverloadWorkload {
         }
         await(RoomSender::isConnected, "connected");
         all().forEach(RoomSender::sendPresence);
-        awaitAnswers();
+        await(sender -> sender.unanswered() == 0, "joined");
     }
 
     public List<RoomSender> quiet() {
@@ -86,8 +86,20 @@ public final class OverloadWorkload {
         return all().mapToInt(RoomSender::answered).sum();
     }
 
-    public void awaitAnswers() {
-        await(sender -> sender.unanswered() == 0, "received all answers");
+    /**
+     * Waits for the answers to all stanzas so far. Senders that have theirs continue one at a time, because a follower of the
+     * in-memory log may otherwise learn of each commit only with the next heartbeat.
+     */
+    public void drainBacklog() {
+        List<RoomSender> behind = new ArrayList<>(all().toList());
+        for (int millis = 0; !behind.isEmpty(); millis += STEP_MILLIS) {
+            if (millis > 60_000) {
+                throw new IllegalStateException(behind + " have not received all answers");
+            }
+            behind.removeIf(sender -> sender.unanswered() == 0);
+            heavy.stream().filter(sender -> sender.unanswered() == 0).forEach(send);
+            world.timers().advance(Duration.ofMillis(STEP_MILLIS));
+        }
     }
 
     private void await(Predicate<RoomSender> condition, String what) {
