@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.stanza.Message;
-import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -30,8 +29,12 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
 
     /** Sends Bob twice as much as his queue holds. */
     private void deliverRoomMessages() throws Exception {
+        deliverRoomMessages(LARGE_STANZAS);
+    }
+
+    private void deliverRoomMessages(int count) throws Exception {
         String body = "x".repeat(2 * StreamManagementLimits.DEFAULT.bytes() / LARGE_STANZAS);
-        for (int i = 0; i < LARGE_STANZAS; i++) {
+        for (int i = 0; i < count; i++) {
             alice.message(Message.Type.GROUPCHAT, bob.jid.toString(), body);
             bob.expectMessage(body);
         }
@@ -74,15 +77,14 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aPresumedMessageThatIsStoredNowhereIsReturnedWhenTheSessionEnds() throws Exception {
-        pauseBob();
-        Peer carol = cluster.node(0).client("carol", "c");
-        carol.message(Message.Type.NORMAL, bob.jid.toString(), "only copy");
+    void aMessageThatIsStoredNowhereIsNeverPresumed() throws Exception {
+        String id = pauseBob();
+        alice.chat(bob.jid, "only copy");
         bob.expectMessage("only copy");
-        deliverRoomMessages();
+        deliverRoomMessages(LARGE_STANZAS * 2 / 5);
 
-        bob.closeStream();
+        loseNode(1);
 
-        carol.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
+        resumed(bob, 2, id, 0, 0).expectMessage("only copy");
     }
 }

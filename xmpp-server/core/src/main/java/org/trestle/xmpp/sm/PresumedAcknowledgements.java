@@ -2,10 +2,6 @@ package org.trestle.xmpp.sm;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Queue;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
@@ -28,15 +24,8 @@ final class PresumedAcknowledgements {
 
     private static final int STANZAS_PER_CHECK = 16;
 
-    private record Kept(int count, UnacknowledgedQueue.SentStanza sent) {}
-
     private final ClientSession session;
     private final UnacknowledgedQueue queue;
-
-    /** The presumed stanzas that must be routed again if the session ends before the client confirms them. */
-    private final Queue<Kept> kept = new ArrayDeque<>(0);
-
-    private long keptBytes;
 
     /** How far the queue's count is ahead of the client's. */
     private int unconfirmed;
@@ -50,19 +39,16 @@ final class PresumedAcknowledgements {
         return unconfirmed;
     }
 
-    /** Returns whether the queue and the kept stanzas have reached this many quarters of their limit. */
+    /** Returns whether the queue has reached this many quarters of its limit. */
     boolean isFilledTo(int quarters) {
-        return reaches(quarters, queue.size() + kept.size(), queue.bytes() + keptBytes);
+        StreamManagementLimits limits = session.context().limits().management();
+        return 4L * queue.size() >= (long) quarters * limits.stanzas()
+                || 4 * queue.bytes() >= (long) quarters * limits.bytes();
     }
 
     /** Returns whether {@link #makeRoom}, which may need a system call, should follow the stanza that was just queued. */
     boolean isCheckDue() {
         return isFilledTo(3) || queue.size() % STANZAS_PER_CHECK == 0;
-    }
-
-    private boolean reaches(int quarters, long stanzas, long bytes) {
-        StreamManagementLimits limits = session.context().limits().management();
-        return 4 * stanzas >= (long) quarters * limits.stanzas() || 4 * bytes >= (long) quarters * limits.bytes();
     }
 
     /** Shortens the queue if that is necessary, except for its newest {@code withheld} stanzas. Returns whether it did. */
@@ -78,17 +64,17 @@ final class PresumedAcknowledgements {
         Instant old = session.context().timers().now().minus(isUnderPressure ? MIN_AGE_UNDER_PRESSURE : MIN_AGE);
         int before = unconfirmed;
         while (queue.size() > withheld
-                && (queue.oldest().at().isBefore(old) || reaches(2, queue.size(), queue.bytes()))) {
-            UnacknowledgedQueue.SentStanza sent = queue.oldest();
+                && (queue.oldest().at().isBefore(old) || isFilledTo(2))
+                && !isOnlyCopy(queue.oldest())) {
             queue.acknowledge(queue.acknowledged() + 1);
             unconfirmed++;
-            if (sent.isReroutable() && !isStored(sent.stanza())) {
-                kept.add(new Kept(queue.acknowledged(), sent));
-                keptBytes += sent.stanza().footprint();
-                session.memory().retain(sent.stanza());
-            }
         }
         return unconfirmed != before;
+    }
+
+    /** Such a stanza must be routed again if the session ends, so it stays in the queue and in the replica. */
+    private boolean isOnlyCopy(UnacknowledgedQueue.SentStanza sent) {
+        return sent.isReroutable() && !isStored(sent.stanza());
     }
 
     /** Returns whether the account's archive or offline storage has the stanza (XEP-0359). */
@@ -103,30 +89,12 @@ final class PresumedAcknowledgements {
             return false;
         }
         unconfirmed = queue.acknowledged() - count;
-        while (!kept.isEmpty() && kept.element().count - count <= 0) {
-            removeKept();
-        }
+
         return true;
     }
 
     private boolean isMissingPresumed(int count) {
         int missing = queue.acknowledged() - count;
         return missing > 0 && missing <= unconfirmed;
-    }
-
-    /** Removes and returns the kept stanzas. */
-    List<UnacknowledgedQueue.SentStanza> drain() {
-        List<UnacknowledgedQueue.SentStanza> all = new ArrayList<>();
-        while (!kept.isEmpty()) {
-            all.add(removeKept());
-        }
-        return all;
-    }
-
-    private UnacknowledgedQueue.SentStanza removeKept() {
-        UnacknowledgedQueue.SentStanza sent = kept.remove().sent;
-        keptBytes -= sent.stanza().footprint();
-        session.memory().release(sent.stanza());
-        return sent;
     }
 }

@@ -461,13 +461,11 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     public void releaseQueue() {
         if (session.lifecycle().ownership() == SessionLifecycle.Ownership.MOVED) {
             replication.discardWithheld();
-            presumed.drain();
             unacknowledged.drain();
             replication.drainBuffered();
             return;
         }
-        List<UnacknowledgedQueue.SentStanza> left = presumed.drain();
-        left.addAll(unacknowledged.drain());
+        List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
         left.addAll(replication.drainBuffered());
         if (awaitingBinding != null && isBinding()) {
             session.stream().takeQueuedStanzas(); // The client may bind again on the same stream.
