@@ -133,7 +133,7 @@ enum PublishedTarget {
     THROUGHPUT_LOSS("Overload, throughput", STRESS, ResultUnits.THROUGHPUT_LOSS, 20, Reference.BELOW_PEAK, "overload"),
     MISSING_ALARM("Overload, the alarm", STRESS, ResultUnits.MISSING_ALARM, 0, Reference.MISSING, "overload"),
     LOOPS_INCIDENTS(
-            "16 event loops after a start", STRESS, ResultUnits.LOOPS_INCIDENTS, 0, Reference.INCIDENTS, "warm-up");
+            "16 event loops after a start", STRESS, ResultUnits.LOOPS_INCIDENTS, 0, Reference.INCIDENTS, "many-cores");
 
     /** What a limit refers to. Trestle's result is divided by the best result of the servers that a reference names. */
     private enum Reference {

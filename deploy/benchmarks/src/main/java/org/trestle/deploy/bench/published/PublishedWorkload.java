@@ -47,7 +47,7 @@ enum PublishedWorkload {
                     + " warm-up of {warm-up} s."),
     STRESS(
             "Slow disks, overload and many event loops",
-            "--meetings 100 --warm-up 40 --seconds 60 --samples 3",
+            "--meetings 100 --warm-up 120 --seconds 60 --samples 3",
             StressBench.CONDITIONS),
     /** This workload is the last one, because it pins the load generator to some of the cores. */
     RELAY(

@@ -24,7 +24,7 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 public final class StressBench {
     public static final String CONDITIONS =
             "{rooms} rooms of five use TLS and resumption, with archives and the default lease. The senders do not wait for"
-                    + " answers. The overload lasts {seconds} s. Without an added delay, a flush took {fsync} ms.";
+                    + " answers. The warm-up lasts {warm-up} s, and the overload {seconds} s. Without an added delay, a flush took {fsync} ms.";
 
     static final int NODES = 3;
 
@@ -32,7 +32,7 @@ public final class StressBench {
             "stress", "Stress benchmark: slow disks, overload and many event loops", CONDITIONS, """
               --only LIST        workloads, separated by commas: flushes, overload, loops (default all)
               --meetings N       rooms of five (default 100)
-              --warm-up N        seconds at saturation before the slow flushes or the overload (default 40)
+              --warm-up N        seconds at saturation before the slow flushes or the overload (default 120)
               --seconds N        duration of the overload; the other measurements take fractions of it (default 60)
               --samples N        samples of each delay of the flushes (default 3)
             """);
@@ -76,7 +76,7 @@ public final class StressBench {
     private StressBench(BenchmarkArguments arguments) {
         only = arguments.choices("--only", "flushes", "overload", "loops");
         rooms = arguments.number("--meetings", 100, 1);
-        warmUpSeconds = arguments.number("--warm-up", 40, 1);
+        warmUpSeconds = arguments.number("--warm-up", 120, 1);
         seconds = arguments.number("--seconds", 60, 1);
         samples = arguments.number("--samples", 3, 1);
     }
@@ -116,6 +116,7 @@ public final class StressBench {
         double fsyncMillis = HostDescription.fsyncMillis(scratch);
         Results results = new BenchmarkRunner(System.out).run(List.of(usual, manyLoops), workloads, 1);
         results.note("rooms", rooms);
+        results.note("warm-up", warmUpSeconds);
         results.note("seconds", seconds);
         results.note("fsync", Results.number(fsyncMillis));
         return results;
