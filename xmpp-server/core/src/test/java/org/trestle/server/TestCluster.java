@@ -477,7 +477,8 @@ public final class TestCluster implements AutoCloseable {
                             new NodeAddress("127.0.0.1", 5222),
                             true,
                             !node.dead,
-                            node.silence))
+                            node.silence,
+                            node.withdrawn))
                     .toList();
             return new ClusterStatus(
                     id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers);

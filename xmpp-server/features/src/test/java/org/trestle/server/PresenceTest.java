@@ -67,6 +67,7 @@ final class PresenceTest {
         Peer bob = cluster.node(node).client("bob", "b").available(5);
         bob.send(show("dnd"));
         bob.expectPresence(Presence.Type.AVAILABLE, bob.jid);
+        cluster.settle(); // Otherwise the phone could get both the broadcast and the answer to its probe.
         Peer phone = cluster.node(2).client("bob", "phone").available(-1);
         Presence own = phone.expectPresence(Presence.Type.AVAILABLE, bob.jid);
         assertEquals("dnd", own.child("show", Namespaces.CLIENT).text());
