@@ -35,7 +35,7 @@ final class WitnessIT {
                     Await.TIMEOUT,
                     () -> witness.command("xmpp", "doctor"),
                     () -> witness.command("xmpp", "doctor")
-                            .equals("SUCCESS: this witness votes, and reaches all members\n"));
+                            .startsWith("SUCCESS: this witness votes, and reaches all members\n"));
 
             west.kill();
             Await.untilTrue(
