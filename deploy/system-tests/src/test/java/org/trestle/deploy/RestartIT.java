@@ -10,6 +10,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -84,8 +85,9 @@ final class RestartIT {
             alice.messageWithId("bob@trestle.test", "taken over");
             awaitUncommittedStanza(cluster.node(3));
             cluster.node(3).stop();
-            assertTrue(
-                    Files.exists(cluster.node(3).directory().resolve("cluster/held")), "the message is saved on disk");
+            Path held = cluster.node(3).directory().resolve("cluster/held");
+            String saved = Files.readString(held, StandardCharsets.ISO_8859_1);
+            assertTrue(saved.contains("taken over"), "the message is saved on disk: " + saved);
         }
         for (NodeProcess node : cluster.nodes()) {
             assertEquals(List.of(), openToOthers(node.directory()), "a node's files are readable only by their owner");
