@@ -129,6 +129,11 @@ public interface Cluster {
         return CompletableFuture.completedFuture(true);
     }
 
+    /** Returns whether this node hears the member, but the probes of their link fail. Does not block. */
+    default boolean isLinkImpaired(NodeId member) {
+        return false;
+    }
+
     /** Returns whether this node has given up its clients because of a stalled disk or a broken link. Does not block. */
     default boolean isWithdrawn() {
         return false;

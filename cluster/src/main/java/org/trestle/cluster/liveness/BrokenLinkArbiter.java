@@ -27,6 +27,8 @@ final class BrokenLinkArbiter {
 
         LinkReport report = LinkReport.EMPTY;
         long receivedNanos;
+        /** The epoch for which {@link #confirmedFor} counts. A member that begins another has just regained its quorum. */
+        long epoch;
         /** The epoch that this node has told the member to end. The choice stands, so that both ends never withdraw. */
         long epochToEnd;
     }
@@ -65,7 +67,8 @@ final class BrokenLinkArbiter {
                             && !failingFor(member, peer).isZero()
                             && !failingFor(peer, member).isZero())
                     .toList();
-            reporter.confirmedFor.keySet().retainAll(peers);
+            reporter.confirmedFor.keySet().retainAll(reporter.epoch == members.epoch(member) ? peers : List.of());
+            reporter.epoch = members.epoch(member);
             peers.forEach(peer -> reporter.confirmedFor.merge(peer, interval, Duration::plus));
             if (peers.isEmpty()) {
                 reporter.epochToEnd = Liveness.NONE;
@@ -97,7 +100,9 @@ final class BrokenLinkArbiter {
         if (reporter == null || !members.isUp(member) || members.isWitness(member)) {
             return Liveness.NONE;
         }
-        if (!isLeaving(member) && survivors().stream().noneMatch(peer -> isBroken(member, peer))) {
+        boolean isChosen = reporter.epoch == members.epoch(member)
+                && survivors().stream().anyMatch(peer -> isBroken(member, peer));
+        if (!isLeaving(member) && !isChosen) {
             return Liveness.NONE;
         }
         reporter.epochToEnd = members.epoch(member);

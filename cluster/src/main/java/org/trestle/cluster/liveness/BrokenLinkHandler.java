@@ -65,6 +65,7 @@ public final class BrokenLinkHandler {
     private final Map<NodeId, Rival> rivals = new TreeMap<>();
     private final Set<NodeId> answeringReports = new HashSet<>();
     private volatile List<BrokenLink> brokenLinks = List.of();
+    private volatile Map<NodeId, Duration> failingLinks = Map.of();
     private long epochToEnd;
     private int earlierWithdrawals;
     private Duration inServiceFor = STABLE_TIME;
@@ -107,6 +108,7 @@ public final class BrokenLinkHandler {
             return;
         }
         prober.round(interval);
+        failingLinks = prober.failing();
         arbiter.round(interval);
         if (rivals.isEmpty()) {
             inServiceFor = inServiceFor.plus(interval);
@@ -194,8 +196,7 @@ public final class BrokenLinkHandler {
             }
         });
         boolean wasInService = rivals.isEmpty();
-        if (wasInService
-                && (report.epochToEnd() == Liveness.NONE || members.ended(transport.self(), report.epochToEnd()))) {
+        if (wasInService && !isCurrent(report.epochToEnd())) {
             return;
         }
         epochToEnd = Math.max(epochToEnd, report.epochToEnd());
@@ -207,6 +208,11 @@ public final class BrokenLinkHandler {
         if (wasInService && !rivals.isEmpty()) {
             withdraw();
         }
+    }
+
+    /** A node that is recovering from a partition takes its sessions back, and would lose them by withdrawing at once. */
+    private boolean isCurrent(long epoch) {
+        return epoch != Liveness.NONE && !members.ended(transport.self(), epoch) && !liveness.isStartingEpoch();
     }
 
     private boolean serves(NodeId member) {
@@ -273,6 +279,11 @@ public final class BrokenLinkHandler {
                 : exchangeReports(leader)
                         .handle((answer, failure) ->
                                 failure == null && !answer.heard().contains(standby));
+    }
+
+    /** See {@link org.trestle.cluster.api.Cluster#isLinkImpaired}. */
+    public boolean isLinkImpaired(NodeId member) {
+        return failingLinks.containsKey(member) && isHeard(member, HEARD_WITHIN);
     }
 
     /** Returns the broken links that this node knows of. */

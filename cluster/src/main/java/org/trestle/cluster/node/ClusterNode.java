@@ -387,6 +387,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     }
 
     @Override
+    public boolean isLinkImpaired(NodeId member) {
+        return host.isLinkImpaired(member);
+    }
+
+    @Override
     public boolean isWithdrawn() {
         return host.isWithdrawn();
     }

@@ -202,6 +202,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
                 : now.brokenLinks().mayContinueWithout(standby);
     }
 
+    boolean isLinkImpaired(NodeId member) {
+        LocalClusterMember now = currentMember;
+        return now != null && now.brokenLinks().isLinkImpaired(member);
+    }
+
     boolean isWithdrawn() {
         LocalClusterMember now = currentMember;
         return now != null && now.liveness().isWithdrawn();

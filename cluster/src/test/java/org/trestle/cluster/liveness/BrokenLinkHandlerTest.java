@@ -80,6 +80,16 @@ final class BrokenLinkHandlerTest {
     }
 
     @Test
+    void aNodeThatStartsANewEpochGetsTheWholeTimeAgain() {
+        cut();
+        network.cut(one.node().id(), watched.byRole().get(3).node().id());
+        watched.advance(ofMillis(2_500));
+        watched.cluster.await(leader.node().nodes().up(one.node().record()));
+        assertFalse(watched.within(ofMillis(2_500), one.liveness()::isWithdrawn));
+        assertTrue(watched.within(ofSeconds(2), one.liveness()::isWithdrawn));
+    }
+
+    @Test
     void theNodeWithMoreBrokenLinksWithdraws() {
         network.cut(one.node().id(), watched.byRole().get(3).node().id());
         assertEquals(one, cutUntilOneWithdraws());

@@ -365,6 +365,11 @@ public final class SimulatedMember implements Cluster {
     }
 
     @Override
+    public boolean isLinkImpaired(NodeId member) {
+        return brokenLinks.isLinkImpaired(member);
+    }
+
+    @Override
     public boolean isWithdrawn() {
         return liveness.isWithdrawn();
     }

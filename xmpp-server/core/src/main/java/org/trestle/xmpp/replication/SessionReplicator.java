@@ -120,6 +120,13 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
             }
+            Standby current = standby;
+            if (current != null && cluster.isLinkImpaired(current.node())) {
+                // This node may withdraw during the move, and later stanzas would overtake those that the replica
+                // lacks.
+                return CompletableFuture.failedFuture(
+                        new IllegalStateException("this node's link to its standby is impaired"));
+            }
             boolean isHosted = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
             return CompletableFuture.completedFuture(new byte[] {(byte) (isHosted ? 1 : 0)});
         });
