@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
@@ -433,5 +434,44 @@ final class ResentStanzaTest extends ArchiveFixture {
         sendOvertakenStanzas(bridge);
 
         moved.expectIq(Iq.Type.SET, "first");
+    }
+
+    @Test
+    void aMoveThatItsPreviousNodeHasNotFinishedWaitsForThatNodesSenders() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node previous = cluster.node(1);
+        Peer remote = connector(2);
+        Peer local = connector(1);
+        cluster.settleAll();
+        previous.dropsFrames = FrameType::isReplication;
+        CompletableFuture<Void> asked = new CompletableFuture<>();
+        previous.answers.put("session-copy", request -> {
+            asked.complete(null);
+            return new CompletableFuture<>();
+        });
+        send(continueAfter(local, 0), RESOURCE, "first");
+        cluster.settleAll();
+        Peer moved = new Peer(cluster.loop(), bob.jid.bare());
+        CompletableFuture<?> resumption = bob.resuming(cluster.node(0), moved, id, 0);
+        TestCluster.await(asked);
+        cluster.settleAll();
+        send(local, RESOURCE, "second");
+        loseNode(1);
+        cluster.settleAll();
+        moved.loop
+                .schedule(() -> {}, 200, TimeUnit.MILLISECONDS)
+                .get(); // This runs after the wait of an ordinary move.
+
+        send(continueAfter(remote, 0), RESOURCE, "first");
+        send(remote, RESOURCE, "second");
+        cluster.settleAll();
+        TestCluster.awaitCondition("the session is restored", () -> {
+            cluster.timers.advance(Duration.ofMillis(50));
+            cluster.settle();
+            return resumption.isDone();
+        });
+
+        moved.expectMessage("first");
+        moved.expectMessage("second");
     }
 }

@@ -54,6 +54,9 @@ final class SessionMigration implements RemoteResumption {
      */
     private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
+    /** The longer delay in which the senders of a failed previous node continue elsewhere, and resend their stanzas. */
+    private static final Duration RESEND_GRACE = Duration.ofMillis(500);
+
     /**
      * A session whose migration to this node is in progress.
      *
@@ -356,6 +359,8 @@ final class SessionMigration implements RemoteResumption {
             fallback.guard(move, replicator.fetch(move, before.waiting())).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);
+                } else if (!before.waiting() && mayLackEarlierStanzas(now.session, move)) {
+                    timers.after(RESEND_GRACE, () -> now.replica.complete(replica));
                 } else if (before.waiting() && !isRecovered && !haveSendersMoved) {
                     now.replica.complete(replica);
                 } else {
@@ -366,5 +371,14 @@ final class SessionMigration implements RemoteResumption {
                 }
             });
         }
+    }
+
+    /**
+     * Returns whether the previous node has sent stanzas here, and has failed during the move. The replica may then lack earlier stanzas
+     * of the same senders, which can be sorted into order only until the session is restored.
+     */
+    private boolean mayLackEarlierStanzas(ClientSession session, SessionMove move) {
+        return replicator.store().lost().isLostAfter(move.from(), move.index())
+                && ReplicaWriter.of(session).hasBufferedFrom(move.from());
     }
 }
