@@ -37,7 +37,6 @@ public final class SharedLog {
     private final List<byte[]> entries = new ArrayList<>();
     private final Map<NodeId, ClusterState> states = new LinkedHashMap<>();
     private final Map<NodeId, Integer> applied = new HashMap<>();
-    private final Map<NodeId, CompletableFuture<Void>> lateSubmitters = new HashMap<>();
     private final Set<NodeId> lagging = new HashSet<>();
     private final Set<NodeId> cut = new HashSet<>();
     private final Queue<Runnable> later = new ArrayDeque<>();
@@ -78,20 +77,8 @@ public final class SharedLog {
             } else {
                 lagging.remove(node);
                 catchUp(node);
-                CompletableFuture<Void> applied = lateSubmitters.remove(node);
-                if (applied != null) {
-                    applied.complete(null);
-                }
                 complete();
             }
-        }
-    }
-
-    /** Makes a node {@linkplain #lag lag} behind its own commands too. They complete when the lag ends. */
-    public void lagBehindOwnCommands(NodeId node) {
-        synchronized (lock) {
-            lagging.add(node);
-            lateSubmitters.put(node, new CompletableFuture<>());
         }
     }
 
@@ -262,11 +249,10 @@ public final class SharedLog {
                 entries.add(command);
                 applying = true;
                 byte[] reply = new byte[0];
-                CompletableFuture<Void> late = lateSubmitters.get(self);
                 for (NodeId node : states.keySet()) {
-                    if (!cut.contains(node) && (!lagging.contains(node) || (node.equals(self) && late == null))) {
+                    if (!cut.contains(node) && (!lagging.contains(node) || node.equals(self))) {
                         byte[] own = catchUp(node);
-                        reply = node.equals(self) || late != null ? own : reply;
+                        reply = node.equals(self) ? own : reply;
                     }
                 }
                 applying = false;
@@ -274,8 +260,7 @@ public final class SharedLog {
                 for (Runnable next = later.poll(); next != null; next = later.poll()) {
                     next.run();
                 }
-                CompletableFuture<byte[]> result = CompletableFuture.completedFuture(reply);
-                return late == null ? result : late.thenCompose(applied -> result);
+                return CompletableFuture.completedFuture(reply);
             }
         }
 

@@ -144,16 +144,18 @@ final class ResentStanzaTest extends ArchiveFixture {
         enabled(bob);
         alice.send(iq(Iq.Type.RESULT, "unacknowledged"));
         bob.expectIq(Iq.Type.RESULT, "unacknowledged");
-        cluster.log().lagBehindOwnCommands(cluster.node(2).id);
+        cluster.log().stall(cluster.node(2).id);
         FutureTask<Peer> login = new FutureTask<>(() -> cluster.node(2).client("bob", "b"));
         new Thread(login).start();
+        TestCluster.awaitCondition("the login is submitted", () -> cluster.log().held(cluster.node(2).id) == 1);
+        Runnable applyLogin = cluster.log().commitBeforeSubmitterApplies(cluster.node(2).id);
         bob.ended();
         cluster.settleAll();
         alice.send(iq(Iq.Type.RESULT, "direct"));
         send(alice, RESOURCE, "message");
         cluster.settleAll();
 
-        cluster.log().lag(cluster.node(2).id, false);
+        applyLogin.run();
 
         Peer next = login.get();
         List<Stanza> received = List.of(next.expect(), next.expect(), next.expect());
