@@ -295,4 +295,18 @@ final class ComponentDepartureTest extends PictureFixture {
 
         assertEquals(List.of(), received(subscriber));
     }
+
+    @Test
+    void aJoinThatHasWaitedUntilItsSessionWasReplacedIsDiscarded() throws Exception {
+        cluster.log().stall(cluster.node(0).id);
+        alice.send(JOIN).chat(bridge.jid, "last");
+        TestCluster.awaitCondition("the join is submitted", () -> cluster.log().held(cluster.node(0).id) > 0);
+        cluster.settleAll();
+        cluster.node(1).client("alice", "a");
+        alice.ended();
+
+        cluster.log().release(cluster.node(0).id);
+
+        bridge.expectMessage("last");
+    }
 }

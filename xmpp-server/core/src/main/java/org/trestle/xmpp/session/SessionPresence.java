@@ -148,6 +148,9 @@ public final class SessionPresence {
             directed.remove(to);
             session.replicateState();
         } else if (!directed.contains(to)) {
+            if (isJoinOfEndedSession(to)) {
+                return;
+            }
             if (directed.size() >= session.context().limits().maxDirected()
                     || directedBytes() + footprint(to) > MAX_DIRECTED_BYTES) {
                 bounce(
@@ -171,6 +174,16 @@ public final class SessionPresence {
         } else {
             session.route(sent);
         }
+    }
+
+    /**
+     * Returns whether a first presence for a component has waited until the session was replaced. The nodes have announced that session's
+     * end without this address, so a failure could leave the component with a participant who has gone.
+     */
+    private boolean isJoinOfEndedSession(Jid to) {
+        return !sessions.isBound(session)
+                && !session.isHalfClosed()
+                && session.sessionContext().broadcasts().isComponent(to);
     }
 
     /**
