@@ -27,7 +27,7 @@ class CachingDisk(fusepy.Operations):
     def __init__(self, image, seed):
         self.image = os.open(image, os.O_RDWR)
         self.random = random.Random(seed)
-        self.lock = threading.Lock()
+        self.mutex = threading.Lock()
         self.cache = {}
         self.processes = []
         self.power_off = threading.Event()
@@ -47,11 +47,11 @@ class CachingDisk(fusepy.Operations):
         return b''.join(self.cache.get(start) or os.pread(self.image, BLOCK_BYTES, start) for start in starts)
 
     def read(self, path, size, offset, fh):
-        with self.lock:
+        with self.mutex:
             return self.blocks(offset, size)[offset % BLOCK_BYTES:][:size]
 
     def write(self, path, data, offset, fh):
-        with self.lock:
+        with self.mutex:
             skipped = offset % BLOCK_BYTES
             old = self.blocks(offset, len(data))
             new = old[:skipped] + data + old[skipped + len(data):]
@@ -60,7 +60,7 @@ class CachingDisk(fusepy.Operations):
         return len(data)
 
     def fsync(self, path, datasync, fh):
-        with self.lock:
+        with self.mutex:
             if not self.processes:
                 self.store(list(self.cache))
                 return
@@ -81,7 +81,7 @@ class CachingDisk(fusepy.Operations):
             self.killed.set()
 
     def cut_power(self):
-        with self.lock:
+        with self.mutex:
             if not self.power_off.is_set():
                 self.send(signal.SIGSTOP)
                 self.store([offset for offset in self.cache if self.random.random() < 0.5])
