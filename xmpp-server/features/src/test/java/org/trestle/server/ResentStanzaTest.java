@@ -476,4 +476,27 @@ final class ResentStanzaTest extends ArchiveFixture {
         moved.expectMessage("first");
         moved.expectMessage("second");
     }
+
+    @Test
+    void anUnavailableBroadcastIsNotAcknowledgedWhileItsCopyForADirectedRecipientIsBuffered() throws Exception {
+        enabled(alice);
+        String id = enabled(bob);
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
+        bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+        loseNode(1);
+        alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, null))
+                .expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
+        CompletableFuture<Integer> acknowledged = alice.safe();
+        cluster.settleAll();
+        assertNotNull(cluster.node(0)
+                .core
+                .sessions()
+                .sessionContext()
+                .failover()
+                .awaitForwarded(alice.endpoint().id(), 2));
+        assertFalse(acknowledged.isDone());
+
+        resumed(bob, 2, id, 1, 0).expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
+        assertEquals(2, TestCluster.await(acknowledged));
+    }
 }

@@ -25,12 +25,14 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 
 /**
@@ -196,8 +198,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                         .add(queue);
             }
         }
-        String sequenceId = envelope.sequenceId();
-        if (!sequenceId.isEmpty() && recipient != RecipientSelectionMode.EACH && queue.sequenceIds.add(sequenceId)) {
+        String sequenceId = awaitingSequenceOf(recipient, envelope);
+        if (!sequenceId.isEmpty() && queue.sequenceIds.add(sequenceId)) {
             CompletableFuture<Void> all = unforwarded.merge(sequenceId, queue.forwarded, CompletableFuture::allOf);
             all.thenRun(() -> unforwarded.remove(sequenceId, all));
         }
@@ -217,6 +219,19 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private boolean isIncoming(Binding to, Envelope envelope) {
         return endpoints.isExpected(to.session())
                 || (envelope.hops() > 1 && !to.node().equals(self.get()) && endpoints.isBeingReplaced(to));
+    }
+
+    /**
+     * Returns the sequence whose acknowledgement must wait for a buffered stanza, or an empty string. Copies do not count, except for
+     * unavailable presence: nothing else would end the directed presence of a session that continues.
+     */
+    private static String awaitingSequenceOf(RecipientSelectionMode recipient, Envelope envelope) {
+        if (envelope.stanza() instanceof Presence presence
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && envelope.source() instanceof ClientSession sender) {
+            return sender.id();
+        }
+        return recipient == RecipientSelectionMode.EACH ? "" : envelope.sequenceId();
     }
 
     /** Ends a session that would miss a stanza unnoticed, as a full queue does on its node. Its client logs in again. */
