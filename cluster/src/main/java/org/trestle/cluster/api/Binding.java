@@ -10,13 +10,22 @@ package org.trestle.cluster.api;
  * @param attributes opaque data published by the owner (availability, priority); shared, so it must not be modified
  * @param index the log index of the bind; a later bind has a higher index
  * @param waiting whether the stream's node was lost and the session waits for its client to resume on any node
+ * @param recovered whether the session waits on the node that ran it before it was fenced, so that the standby of that node
+ *     still has its replica
  */
 public record Binding(
-        String account, String resource, NodeId node, String session, byte[] attributes, long index, boolean waiting) {
+        String account,
+        String resource,
+        NodeId node,
+        String session,
+        byte[] attributes,
+        long index,
+        boolean waiting,
+        boolean recovered) {
 
     /** Creates the binding of a session that has a connected stream and does not await resumption. */
     public Binding(String account, String resource, NodeId node, String session, byte[] attributes, long index) {
-        this(account, resource, node, session, attributes, index, false);
+        this(account, resource, node, session, attributes, index, false, false);
     }
 
     /**
@@ -24,6 +33,11 @@ public record Binding(
      * session awaits resumption there.
      */
     public Binding at(NodeId other, boolean waits) {
-        return new Binding(account, resource, other, session, attributes, index, waits);
+        return new Binding(account, resource, other, session, attributes, index, waits, false);
+    }
+
+    /** Returns a copy of this binding that awaits resumption on the same node, which has recovered from fencing. */
+    public Binding afterRecovery() {
+        return new Binding(account, resource, node, session, attributes, index, true, true);
     }
 }

@@ -210,9 +210,8 @@ public final class BrokenLinkHandler {
         }
     }
 
-    /** A node that is recovering from a partition takes its sessions back, and would lose them by withdrawing at once. */
     private boolean isCurrent(long epoch) {
-        return epoch != Liveness.NONE && !members.ended(transport.self(), epoch) && !liveness.isStartingEpoch();
+        return epoch != Liveness.NONE && !members.ended(transport.self(), epoch);
     }
 
     private boolean serves(NodeId member) {

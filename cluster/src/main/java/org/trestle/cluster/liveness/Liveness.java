@@ -86,7 +86,6 @@ public final class Liveness implements AutoCloseable {
     private volatile Consumer<Duration> pingRoundTask = interval -> {};
     private long lastEpoch = NONE;
     private boolean announcing;
-    private long announcingSince;
     private boolean heardQuorum;
     private long gaps;
     private volatile long lastEvaluated;
@@ -378,11 +377,6 @@ public final class Liveness implements AutoCloseable {
         pingRoundTask = task;
     }
 
-    /** Returns whether this node has just submitted the start of a new epoch. Runs on the control executor. */
-    boolean isStartingEpoch() {
-        return announcing && timers.nanos() - announcingSince < lease.lease().toNanos() / 2;
-    }
-
     LeaseTiming timing() {
         return lease;
     }
@@ -407,7 +401,6 @@ public final class Liveness implements AutoCloseable {
             return;
         }
         announcing = true;
-        announcingSince = timers.nanos();
         long before = gaps;
         // Announce the new epoch on the executor that notifies listeners. The listeners that close the client streams
         // of the previous epoch are already queued there, so they finish first.

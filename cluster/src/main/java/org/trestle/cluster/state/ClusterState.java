@@ -165,9 +165,7 @@ public final class ClusterState implements StateMachine {
      */
     private StateMachineResult node(
             NodeId node, MemberEpochState.Outcome outcome, @Nullable NodeId holder, boolean startsNewEpoch) {
-        Runnable ended = outcome.ends()
-                ? sessions.end(node, holder, startsNewEpoch && level() >= Cluster.LEVEL_DURABLE_STANDBY)
-                : () -> {};
+        Runnable ended = outcome.ends() ? sessions.end(node, holder, startsNewEpoch, level()) : () -> {};
         outcome.begins().run();
         ended.run();
         limit();

@@ -48,7 +48,7 @@ record SessionDirectoryDiff(
                 listeners.notifyEach(listener -> listener.bound(current));
                 continue;
             }
-            if (current.waiting() && !old.waiting()) {
+            if (current.waiting() && (!old.waiting() || (old.recovered() && !current.recovered()))) {
                 listeners.notifyEach(listener -> listener.suspended(old, current));
             } else if (!current.waiting() && (old.waiting() || !old.node().equals(current.node()))) {
                 listeners.notifyEach(listener -> listener.moved(old, current));

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory.Cause;
 import org.trestle.cluster.api.ClusterSessionDirectory.Listener;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -212,14 +213,19 @@ final class SessionDirectoryState {
      *
      * <p>The node's component connections are removed. Its connected sessions move to {@code standby} and await
      * resumption there, or are removed if there is no standby. Sessions that were already awaiting resumption on the
-     * node cannot move, because no other node has their replicas. They are removed unless {@code keepWaiting} is set.
+     * node have no other replica, unless they are {@linkplain Binding#recovered recovered}. They stay only if the node
+     * starts a new epoch.
      */
-    Runnable end(NodeId node, @Nullable NodeId standby, boolean keepWaiting) {
-        List<Binding> movedBindings =
-                standby == null ? List.of() : bindings(binding -> binding.node().equals(node) && !binding.waiting());
+    Runnable end(NodeId node, @Nullable NodeId standby, boolean startsNewEpoch, int level) {
+        boolean keepWaiting = startsNewEpoch && level >= Cluster.LEVEL_DURABLE_STANDBY;
+        boolean recovers = node.equals(standby) && level >= Cluster.LEVEL_READ_CONDITIONS;
+        List<Binding> movedBindings = standby == null
+                ? List.of()
+                : bindings(binding -> binding.node().equals(node)
+                        && (!binding.waiting() || (binding.recovered() && !node.equals(standby))));
         List<Binding> waiting = new ArrayList<>();
         if (standby != null) {
-            movedBindings.forEach(before -> waiting.add(before.at(standby, true)));
+            movedBindings.forEach(before -> waiting.add(recovers ? before.afterRecovery() : before.at(standby, true)));
             for (int i = 0; i < waiting.size(); i++) {
                 replace(movedBindings.get(i), waiting.get(i));
             }

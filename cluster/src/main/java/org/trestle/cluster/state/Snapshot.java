@@ -30,6 +30,9 @@ record Snapshot(
      */
     private static final String WAITING = "~";
 
+    /** This prefix marks a {@linkplain Binding#recovered recovered} session. None exists below feature level 8. */
+    private static final String RECOVERED = "~~";
+
     static final Snapshot EMPTY = new Snapshot(Map.of(), SessionDirectoryState.Content.NONE, List.of());
 
     void write(DataOutput out) throws IOException {
@@ -49,7 +52,7 @@ record Snapshot(
             StateEncoding.text(out, binding.account());
             StateEncoding.text(out, binding.resource());
             StateEncoding.node(out, binding.node());
-            StateEncoding.text(out, binding.waiting() ? WAITING + binding.session() : binding.session());
+            StateEncoding.text(out, prefix(binding.waiting(), binding.recovered()) + binding.session());
             StateEncoding.bytes(out, binding.attributes());
             StateEncoding.number(out, binding.index());
         }
@@ -158,18 +161,24 @@ record Snapshot(
             String account = StateEncoding.text(in, StateLimits.NAME_BYTES);
             String resource = StateEncoding.text(in, StateLimits.NAME_BYTES);
             NodeId node = StateEncoding.node(in);
-            String session = StateEncoding.text(in, StateLimits.SESSION_BYTES + WAITING.length());
+            String session = StateEncoding.text(in, StateLimits.SESSION_BYTES + RECOVERED.length());
+            boolean recovered = session.startsWith(RECOVERED);
             boolean waiting = session.startsWith(WAITING);
             bindings.add(new Binding(
                     account,
                     resource,
                     node,
-                    waiting ? session.substring(WAITING.length()) : session,
+                    session.substring(prefix(waiting, recovered).length()),
                     StateEncoding.bytes(in, StateLimits.ATTRIBUTES_BYTES),
                     index(in),
-                    waiting));
+                    waiting,
+                    recovered));
         }
         return List.copyOf(bindings);
+    }
+
+    private static String prefix(boolean waiting, boolean recovered) {
+        return recovered ? RECOVERED : waiting ? WAITING : "";
     }
 
     private static List<ComponentConnectionEntry> attachments(DataInput in) throws IOException {

@@ -224,6 +224,24 @@ final class StandbyTakeoverTest {
     }
 
     @Test
+    void theSessionsOfARecoveredNodeStillFailOverToItsStandby() throws IOException {
+        List.of(A, B, C).forEach(node -> level(node, FeatureLevel.CURRENT));
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        assignStandby(C, B);
+        machine.apply(new Command.NodeRecovered(TestMachine.member(A, 1)));
+        ClusterState restored = new ClusterState();
+        TestMachine.restore(restored, machine.state.appliedIndex(), TestMachine.snapshot(machine.state));
+        assertTrue(restored.sessions().binding("alice@x", "phone").recovered());
+        assertEquals("s1", restored.sessions().binding("alice@x", "phone").session());
+
+        lost(A);
+        assertEquals(B, phone().node());
+        lost(B);
+        assertEquals(0, machine.state.sessions().size(), "no other node has a replica");
+    }
+
+    @Test
     void aRecoveredNodeKeepsItsSessionsUnlessItWasDeclaredLost() {
         List.of(A, B, C).forEach(node -> level(node, FeatureLevel.CURRENT));
         machine.bind(A, "phone", "s1");

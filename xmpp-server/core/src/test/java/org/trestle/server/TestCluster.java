@@ -226,7 +226,7 @@ public final class TestCluster implements AutoCloseable {
                 .findFirst()
                 .orElseThrow();
         new MemberCommandSubmitter(() -> other.end)
-                .lost(node.id, node.epoch)
+                .lost(node.id, other.state.epochs().epoch(node.id))
                 .toCompletableFuture()
                 .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         nodes.stream()

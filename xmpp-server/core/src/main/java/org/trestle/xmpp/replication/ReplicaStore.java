@@ -362,10 +362,17 @@ final class ReplicaStore implements SessionReplicas {
      * @param fetch fetches the state before a move from other nodes
      */
     void suspended(Binding before, Binding after, Function<SessionMove, CompletionStage<SessionReplica>> fetch) {
+        String session = after.session();
+        if (after.recovered()
+                && replicas.containsKey(session)
+                && before.node().equals(sources.get(session))
+                && !cluster.self().equals(cluster.standbys().standbyOf(before.node()))) {
+            // The node may choose this one as its standby again, but sends no snapshot of a session that waits.
+            outdated.add(session);
+        }
         if (!after.node().equals(cluster.self())) {
             return;
         }
-        String session = after.session();
         sources.put(session, before.node());
         if (before.node().equals(cluster.self())
                 && replicas.containsKey(session)

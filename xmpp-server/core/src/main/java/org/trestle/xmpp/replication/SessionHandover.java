@@ -289,6 +289,7 @@ public final class SessionHandover {
                 StanzaCodec.text(in),
                 new byte[0],
                 0,
-                in.readBoolean());
+                in.readBoolean(),
+                false);
     }
 }
