@@ -45,6 +45,7 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.Feature;
@@ -334,8 +335,8 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
-        public boolean routeWhenServing(Message message) {
-            return router.routeWhenServing(message);
+        public boolean routeWhenServing(Message message, StanzaOrigin origin) {
+            return router.routeWhenServing(message, origin);
         }
 
         @Override

@@ -31,6 +31,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
@@ -86,7 +87,7 @@ final class AdHocTest {
                     }
 
                     @Override
-                    public boolean routeWhenServing(Message message) {
+                    public boolean routeWhenServing(Message message, StanzaOrigin origin) {
                         throw new AssertionError("ad-hoc commands store no messages");
                     }
 

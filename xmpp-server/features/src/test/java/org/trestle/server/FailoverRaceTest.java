@@ -236,6 +236,24 @@ final class FailoverRaceTest extends ArchiveFixture {
     }
 
     @Test
+    void aSessionSurvivesTheLossOfItsNodeJustAfterThatHasRecovered() throws Exception {
+        String id = enabled(bob);
+        alice.chat(bob.jid, "before");
+        bob.expectMessage("before");
+        cluster.node(1).serve(false);
+        cluster.settle();
+        cluster.node(1).recover();
+        alice.chat(bob.jid, "between");
+        cluster.settleAll();
+
+        loseNode(1);
+
+        Peer moved = resumed(bob, 0, id, 0, 0);
+        moved.expectMessage("before");
+        moved.expectMessage("between");
+    }
+
+    @Test
     void aLateSnapshotOfThePreviousNodeDoesNotReplaceTheSessionOfARecoveredNode() throws Exception {
         List<ByteBuf> delayed = recordReplication(0);
         String id = enabled(alice);
@@ -248,6 +266,26 @@ final class FailoverRaceTest extends ArchiveFixture {
         receiveAgain(delayed, 0, 1);
 
         resumed(alice, 1, id, 0, 1);
+    }
+
+    @Test
+    void aReroutedMessageIsStoredAlthoughItsFirstCommitFailsAndItsSenderHasLeft() throws Exception {
+        enabled(bob);
+        chat(alice, BOB, "<body>unacknowledged</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
+        bob.expectMessage("unacknowledged");
+        alice.closeStream();
+        cluster.settleAll();
+        TestCluster.Node host = cluster.node(1);
+        cluster.log().stall(host.id);
+        Peer next = cluster.node(2).client("bob", "b");
+        cluster.settleAll();
+
+        cluster.log().failHeld(host.id);
+        cluster.settleAll();
+        host.lanes.get(0).execute(() -> host.onReturned(host.id));
+        cluster.settleAll();
+
+        next.available(0).expectMessage("unacknowledged");
     }
 
     @Test

@@ -5,6 +5,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 
 /** The interface through which endpoints route stanzas. The route package implements it. */
@@ -46,10 +47,10 @@ public interface StanzaRouter {
     }
 
     /**
-     * Buffers a message while this node is out of service, and routes it when the node is back in service. Returns
+     * Routes a message again after a short pause, or when this node is back in service, even after a restart. Returns
      * false if the message cannot be buffered. Thread-safe.
      */
-    boolean routeWhenServing(Message message);
+    boolean routeWhenServing(Message message, StanzaOrigin origin);
 
     /** Sends the subscribers on another server the presence of this node's sessions again, and the recent departures. Thread-safe. */
     default void repeatPresenceTo(String remoteDomain) {}

@@ -28,6 +28,7 @@ import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.OriginatorSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.MessageArchiver.Takeover;
@@ -398,8 +399,9 @@ public final class Router implements StanzaRouter {
     }
 
     @Override
-    public boolean routeWhenServing(Message message) {
-        return link.keepUntilServing(new Frame.RoutedStanza(RecipientSelectionMode.ADDRESS, 0, null, "", 0, message));
+    public boolean routeWhenServing(Message message, StanzaOrigin origin) {
+        return link.keepUntilServing(new Frame.RoutedStanza(
+                RecipientSelectionMode.ADDRESS, 0, null, origin.sequenceId(), origin.sequenceNumber(), message));
     }
 
     private void refused(Envelope envelope, RouteHooks.Refusal refusal) {

@@ -15,6 +15,7 @@ import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ForwardedSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.route.DomainKind;
@@ -154,7 +155,7 @@ final class AccountArchiver implements MessageArchiver {
         }
         // If the sender has disconnected, it cannot receive an error. Instead, route the message again once this node
         // is back in service.
-        if (sender.isClosed() && context.router().routeWhenServing(message)) {
+        if (sender.isClosed() && context.router().routeWhenServing(message, StanzaOrigin.none())) {
             return;
         }
         refuse.accept(

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
@@ -61,7 +63,6 @@ public final class OfflineFeature implements Feature {
 
     private final OfflineLimits limits;
     private final AtomicLong numbers = new AtomicLong();
-    private volatile boolean closed;
 
     public OfflineFeature() {
         this(OfflineLimits.DEFAULT);
@@ -106,8 +107,6 @@ public final class OfflineFeature implements Feature {
                 OfflineDelivery.PING_ID_PREFIX,
                 AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 delivery::answered);
-        closed = false;
-        context.untilClosed(() -> closed = true);
         context.untilClosed(store.watch(delivery::check));
         context.untilClosed(services.cluster().directory().listen(delivery));
         gauge(context, Gauge.builder("xmpp.offline.bytes", store, OfflineStore::total));
@@ -175,13 +174,13 @@ public final class OfflineFeature implements Feature {
             } else if (archived && CommitFailureStanzaErrors.isStateFull(failed)) {
                 return;
             }
+            if (failed != null && needsRetry(sender, failed) && context.router().routeWhenServing(message, origin)) {
+                return;
+            }
             ArchivedOfflineMessageSink copies = context.storedMessages().offlineCopies();
-            if (failed != null && archived && copies != null && canBounce(sender, context)) {
+            if (failed != null && archived && copies != null) {
                 copies.add(account, message); // The archive has the message, so it can no longer be refused.
-            } else if (failed != null
-                    && (CommitFailureStanzaErrors.isStateFull(failed)
-                            || canBounce(sender, context)
-                            || !context.router().routeWhenServing(message))) {
+            } else if (failed != null) {
                 refuse(
                         context.router(),
                         message,
@@ -220,13 +219,13 @@ public final class OfflineFeature implements Feature {
     }
 
     /**
-     * Returns whether an error can still reach the sender. It cannot if the sender has disconnected, or if this node is
-     * stopping or has lost its quorum. In that case, the caller must retry storing the message instead of bouncing it.
+     * Returns whether a message must be routed again after its commit has failed. An error is certain to arrive only if the
+     * sender is connected to this node. The sender of a rerouted message has its acknowledgement, and may have logged out.
      */
-    private boolean canBounce(@Nullable StanzaSource sender, FeatureContext context) {
-        return sender instanceof ConnectedPeer endpoint
-                ? !endpoint.isClosed()
-                : !closed && context.services().cluster().serving();
+    private static boolean needsRetry(@Nullable StanzaSource sender, Throwable failure) {
+        return FailureCauses.cause(failure) instanceof ClusterUnavailableException
+                && !CommitFailureStanzaErrors.isStateFull(failure)
+                && !(sender instanceof ConnectedPeer endpoint && !endpoint.isClosed());
     }
 
     private static void refuse(
