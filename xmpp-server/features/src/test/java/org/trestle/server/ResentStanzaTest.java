@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
@@ -439,7 +438,7 @@ final class ResentStanzaTest extends ArchiveFixture {
     }
 
     @Test
-    void aMoveThatItsPreviousNodeHasNotFinishedWaitsForThatNodesSenders() throws Exception {
+    void aConnectorsStanzasKeepTheirOrderHoweverLateItResendsThemAfterAnInterruptedMove() throws Exception {
         String id = enabled(bob);
         TestCluster.Node previous = cluster.node(1);
         Peer remote = connector(2);
@@ -460,18 +459,14 @@ final class ResentStanzaTest extends ArchiveFixture {
         send(local, RESOURCE, "second");
         loseNode(1);
         cluster.settleAll();
-        moved.loop
-                .schedule(() -> {}, 200, TimeUnit.MILLISECONDS)
-                .get(); // This runs after the wait of an ordinary move.
-
-        send(continueAfter(remote, 0), RESOURCE, "first");
-        send(remote, RESOURCE, "second");
-        cluster.settleAll();
         TestCluster.awaitCondition("the session is restored", () -> {
             cluster.timers.advance(Duration.ofMillis(50));
             cluster.settle();
             return resumption.isDone();
         });
+
+        send(continueAfter(remote, 0), RESOURCE, "first");
+        send(remote, RESOURCE, "second");
 
         moved.expectMessage("first");
         moved.expectMessage("second");

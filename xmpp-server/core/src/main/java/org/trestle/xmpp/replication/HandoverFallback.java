@@ -22,6 +22,7 @@ import org.trestle.cluster.api.NodeId;
 final class HandoverFallback {
     private static final Logger LOG = LoggerFactory.getLogger(HandoverFallback.class);
     private static final String SUBJECT = "session-replica";
+    private static final String RESENT_SUBJECT = "session-resent";
 
     /** How long an unreachable node may take to be declared lost, and its standby to answer. */
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
@@ -47,6 +48,28 @@ final class HandoverFallback {
                                 .barrier()
                                 .thenCompose(
                                         applied -> store.handOverReplica(new String(request, StandardCharsets.UTF_8))));
+        cluster.rpc()
+                .register(
+                        RESENT_SUBJECT,
+                        request -> cluster.tables()
+                                .barrier()
+                                .thenCompose(applied -> replicator.awaitResentFrames())
+                                .thenApply(resent -> new byte[0]));
+    }
+
+    /**
+     * Completes when the other nodes have resent what a lost node had not replicated. That node may have forwarded their later
+     * stanzas, which can be sorted into order only until the session is restored. A node that fails too is not awaited.
+     */
+    CompletionStage<?> awaitResends(NodeId lost) {
+        CompletableFuture<?> all = CompletableFuture.allOf(cluster.status().servers().stream()
+                .filter(peer -> peer.up() && !peer.id().equals(lost))
+                .map(peer -> cluster.rpc()
+                        .call(peer.id(), RESENT_SUBJECT, new byte[0])
+                        .toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new));
+        Timers.Timer timer = timers.after(TIMEOUT, () -> all.complete(null)); // A call to this node has no timeout.
+        return all.exceptionally(unanswered -> null).thenRun(timer::cancel);
     }
 
     /**

@@ -1,16 +1,13 @@
 package org.trestle.xmpp.replication;
 
-import com.google.common.collect.Sets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -21,8 +18,6 @@ import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.MemoryLimits;
-import org.trestle.xmpp.route.bus.Envelope;
-import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceSender;
 import org.trestle.xmpp.session.SessionLifecycle;
@@ -65,9 +60,6 @@ final class ReplicaWriter implements StreamManagementReplication {
     private Mode mode;
     private @Nullable DuplicateFilter duplicateFilter;
     private @Nullable List<BufferedStanzaRecord> buffered;
-
-    /** The nodes from which numbered stanzas were buffered. */
-    private volatile Set<NodeId> bufferedFrom = Set.of();
 
     /**
      * The outbound stanzas of the current stream that the standby has not acknowledged. A resuming client reports only how many
@@ -346,6 +338,11 @@ final class ReplicaWriter implements StreamManagementReplication {
     // The following methods withhold output until the standby has acknowledged it.
 
     @Override
+    public void whenReplicated(Runnable task) {
+        replicator.whenReplicated(session, task);
+    }
+
+    @Override
     public void sendWhenReplicated(Stanza stanza) {
         Deque<Stanza> queue = withheld == null ? new ArrayDeque<>(1) : withheld;
         withheld = queue;
@@ -411,20 +408,9 @@ final class ReplicaWriter implements StreamManagementReplication {
         BufferedStanzaRecord record =
                 new BufferedStanzaRecord(session.address().toString(), moveIndex, origin.logPosition(), stanza);
         buffered.add(record);
-        if (origin.sequenceNumber() != 0
-                && origin instanceof Envelope envelope
-                && envelope.source() instanceof OtherNodeStanzaSource other
-                && !hasBufferedFrom(other.node())) {
-            bufferedFrom = Sets.union(bufferedFrom, Set.of(other.node())).immutableCopy();
-        }
         // Its sender forgets the stanza once the standby has acknowledged this node's frames.
         replicator.replicateBuffered(session, record);
         session.memory().retain(sent.stanza());
-    }
-
-    /** Returns whether a node has sent a numbered stanza while the session was waiting for its state. Thread-safe. */
-    boolean hasBufferedFrom(NodeId node) {
-        return bufferedFrom.contains(node);
     }
 
     /** Sends a new standby the stanzas that the session has accepted while it waits for its state. */

@@ -54,9 +54,6 @@ final class SessionMigration implements RemoteResumption {
      */
     private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
-    /** The longer delay in which the senders of a failed previous node continue elsewhere, and resend their stanzas. */
-    private static final Duration RESEND_GRACE = Duration.ofMillis(500);
-
     /**
      * A session whose migration to this node is in progress.
      *
@@ -230,8 +227,7 @@ final class SessionMigration implements RemoteResumption {
     private ResumeResult restore(
             ClientSession session, SessionReplica replica, Binding binding, @Nullable Integer acknowledged) {
         // The previous node may have presumed that stanzas have arrived. The session does not end, because the count
-        // may also
-        // be that of an attempt which the client has abandoned.
+        // may also be that of an attempt which the client has abandoned.
         boolean lacksStanzas = acknowledged != null && acknowledged - replica.acknowledged() < 0;
         if (lacksStanzas) {
             session.attachStream(new DisconnectedPlaceholderStream(session.loop()));
@@ -359,26 +355,20 @@ final class SessionMigration implements RemoteResumption {
             fallback.guard(move, replicator.fetch(move, before.waiting())).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);
-                } else if (!before.waiting() && mayLackEarlierStanzas(now.session, move)) {
-                    timers.after(RESEND_GRACE, () -> now.replica.complete(replica));
+                } else if (!before.waiting() && replicator.store().lost().isLostAfter(move.from(), move.index())) {
+                    fallback.awaitResends(move.from()).thenRun(() -> restoreAfterGrace(now, replica));
                 } else if (before.waiting() && !isRecovered && !haveSendersMoved) {
                     now.replica.complete(replica);
                 } else {
-                    now.session
-                            .loop()
-                            .schedule(
-                                    () -> now.replica.complete(replica), IN_FLIGHT_GRACE_MILLIS, TimeUnit.MILLISECONDS);
+                    restoreAfterGrace(now, replica);
                 }
             });
         }
     }
 
-    /**
-     * Returns whether the previous node has sent stanzas here, and has failed during the move. The replica may then lack earlier stanzas
-     * of the same senders, which can be sorted into order only until the session is restored.
-     */
-    private boolean mayLackEarlierStanzas(ClientSession session, SessionMove move) {
-        return replicator.store().lost().isLostAfter(move.from(), move.index())
-                && ReplicaWriter.of(session).hasBufferedFrom(move.from());
+    private static void restoreAfterGrace(IncomingSession incoming, SessionReplica replica) {
+        incoming.session
+                .loop()
+                .schedule(() -> incoming.replica.complete(replica), IN_FLIGHT_GRACE_MILLIS, TimeUnit.MILLISECONDS);
     }
 }

@@ -286,6 +286,18 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         forAllLoops((batcher, done) -> batcher.whenPeersHaveReplicated(mayFailTogether, done), onComplete);
     }
 
+    /** Routes the frames for lost nodes again, and completes when their new destinations have acknowledged them. */
+    CompletionStage<Void> awaitResentFrames() {
+        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
+        forAllLoops(
+                (batcher, done) -> batcher.loop().execute(() -> {
+                    cluster.bus().returnFramesNow();
+                    batcher.barrier().await(done);
+                }),
+                () -> acknowledged.complete(null));
+        return acknowledged;
+    }
+
     private boolean hasStandbyInOtherSite(String site) {
         Standby current = standby;
         return !site.isEmpty()

@@ -21,6 +21,9 @@ public interface SessionReplication {
     /** Schedules the replication of the session's presence and attributes. */
     void stateChanged();
 
+    /** Runs a task once the standby has acknowledged all records written so far, or this node continues without it. */
+    void whenReplicated(Runnable task);
+
     /** Replicates that the client has received available or unavailable presence from a sender. */
     void presenceReceived(boolean available, Jid sender, String senderSession);
 

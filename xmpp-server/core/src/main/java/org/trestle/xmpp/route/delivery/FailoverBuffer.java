@@ -353,6 +353,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     public void moved(Binding before, Binding after) {
         if (!before.waiting() && !before.node().equals(self.get())) {
             moves.add(after.session(), before.node(), after.node(), loop -> release(loop, after));
+        } else if (!before.waiting() && endpoints.get(after.session()) instanceof ClientSession local) {
+            moves.addDeparture(local, loop -> release(loop, after));
         }
         releaseAll(after);
     }

@@ -11,11 +11,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.session.ClientSession;
 
 /**
  * The sessions that have just left a running node, to which this node may have sent stanzas that have not arrived yet. That node
@@ -41,6 +43,22 @@ final class UnsettledMoves {
 
     /** @param onSettled runs on each event loop when its earlier frames have been forwarded */
     void add(String session, NodeId previous, NodeId next, Consumer<EventExecutor> onSettled) {
+        add(session, (loop, settle) -> whenForwarded(previous, next, settle), onSettled);
+    }
+
+    /**
+     * Adds a move away from this node, which settles when the standby has the stanzas that the session has received here. If this
+     * node fails before, the session continues without them, and later ones must not have reached its new node.
+     */
+    void addDeparture(ClientSession session, Consumer<EventExecutor> onSettled) {
+        add(
+                session.id(),
+                (loop, settle) -> session.runLater(
+                        () -> session.management().replication().whenReplicated(() -> loop.execute(settle))),
+                onSettled);
+    }
+
+    private void add(String session, BiConsumer<EventLoop, Runnable> whenSafe, Consumer<EventExecutor> onSettled) {
         List<EventLoop> all = List.copyOf(loops.get());
         if (all.isEmpty()) {
             return;
@@ -62,9 +80,9 @@ final class UnsettledMoves {
                 loop.execute(() -> {
                     CompletableFuture<Void> earlier = earlierMove.get(loop);
                     if (earlier == null) {
-                        whenForwarded(previous, next, settle);
+                        whenSafe.accept(loop, settle);
                     } else {
-                        earlier.thenRun(() -> whenForwarded(previous, next, settle));
+                        earlier.thenRun(() -> whenSafe.accept(loop, settle));
                     }
                 });
             } catch (RejectedExecutionException stopped) {
