@@ -58,6 +58,9 @@ public interface Tables {
      */
     void batch(Runnable committing);
 
+    /** Asks that the changes submitted so far do not wait for further ones to fill their log entry. Their order is unchanged. */
+    default void expedite() {}
+
     @Nullable
     Row get(String table, String key);
 

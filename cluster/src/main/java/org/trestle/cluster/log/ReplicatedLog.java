@@ -36,6 +36,9 @@ public interface ReplicatedLog {
         submitting.run();
     }
 
+    /** Asks that the commands submitted so far do not wait for further ones to fill their batch. */
+    default void expedite() {}
+
     /** Completes with a locally applied index that covers everything committed anywhere before the call. */
     CompletionStage<Long> barrier();
 

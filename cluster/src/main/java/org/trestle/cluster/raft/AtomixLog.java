@@ -488,6 +488,11 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     @Override
+    public void expedite() {
+        batcher.expedite();
+    }
+
+    @Override
     public CompletionStage<Long> barrier() {
         return batcher.submit(CommandBatch.Kind.BARRIER, new byte[0]).thenApply(applied -> replica.position());
     }

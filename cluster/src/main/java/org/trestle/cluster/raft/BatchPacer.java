@@ -11,7 +11,7 @@ final class BatchPacer {
     /** The result of {@link #waitNanos} if the next batch must wait until one in flight has been committed. */
     static final long UNTIL_COMMIT = Long.MAX_VALUE;
 
-    private static final int BATCHES_PER_COMMIT = 8;
+    static final int BATCHES_PER_COMMIT = 8;
 
     /** The leader starts no more replication rounds than this anyway. */
     private static final long MIN_INTERVAL_NANOS = GroupCommit.MAX_INTERVAL.toNanos();

@@ -117,6 +117,9 @@ final class CommandBatcher {
     private @Nullable Scheduled pacingTimer;
     private boolean sweeping;
 
+    /** Whether the next batch from {@link #queue} is not paced. Guarded by the lock. */
+    private boolean expedited;
+
     /** No command times out before this time. Guarded by the lock. */
     private long progressDeadline;
 
@@ -230,6 +233,14 @@ final class CommandBatcher {
                         "this node's log was closed; the command may have taken effect or not")));
     }
 
+    /** Sends the queued commands without pacing, unless the pipeline is full. Thread-safe. */
+    void expedite() {
+        synchronized (lock) {
+            expedited = !queue.isEmpty();
+        }
+        wake();
+    }
+
     private void wake() {
         if (scheduled.compareAndSet(false, true)) {
             raftThread.execute(() -> {
@@ -265,8 +276,8 @@ final class CommandBatcher {
     private boolean maySend(RaftClientSession ready) {
         boolean isUrgent;
         synchronized (lock) {
-            isUrgent = !urgent.isEmpty();
-            if (!isUrgent && queue.isEmpty()) {
+            isUrgent = !urgent.isEmpty() || (expedited && sent.size() < BatchPacer.BATCHES_PER_COMMIT);
+            if (urgent.isEmpty() && queue.isEmpty()) {
                 return false;
             }
         }
@@ -306,6 +317,7 @@ final class CommandBatcher {
             int bytes = 0;
             CommandBatch.Kind kind = null;
             Deque<PendingCommand> source = urgent.isEmpty() ? queue : urgent;
+            expedited &= !urgent.isEmpty();
             while (!source.isEmpty()) {
                 PendingCommand head = source.element();
                 boolean otherKind = !head.isBarrier() && kind != null && kind != head.kind;

@@ -274,6 +274,11 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
+    public void expedite() {
+        log.get().expedite();
+    }
+
+    @Override
     public ListenerRegistration onBatchApplied(Runnable task) {
         return state.onBatchApplied(task);
     }

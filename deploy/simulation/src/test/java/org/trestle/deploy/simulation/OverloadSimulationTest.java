@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the {@link OverloadScenario} on the real servers and connectors. {@code CommitAdmissionTest} has more cases. */
 @Tag("slow")
+@Tag("selection")
 class OverloadSimulationTest {
     @Test
     void overloadSlowsDownOnlyThoseWhoCauseIt() throws ReflectiveOperationException {

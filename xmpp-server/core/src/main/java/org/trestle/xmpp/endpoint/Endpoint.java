@@ -373,12 +373,12 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         }
     }
 
-    /** Like {@link #deferAckUntil}, for a stanza that is already queued in order, so that later ones need not wait. */
-    public final void deferOnlyAckUntil(CompletionStage<?> forwarded) {
+    @Override
+    public final void deferOnlyAckUntil(CompletionStage<?> finished) {
         if (continuationAcks == null) {
-            order().withoutWaiting(() -> deferAckUntil(forwarded));
+            order().withoutWaiting(() -> deferAckUntil(finished));
         } else {
-            continuationAcks.add(forwarded.toCompletableFuture());
+            continuationAcks.add(finished.toCompletableFuture());
         }
     }
 
@@ -407,7 +407,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         }
         CompletionStage<Tables.Outcome> outcome = tables.awaitOutcome(
                 resendsUnacknowledged() ? tables.commitInEpoch(context.self().get(), change) : tables.commit(change));
-        onLoop(() -> order().trackCommit(outcome, this));
+        onLoop(() -> order().trackCommit(outcome, this, tables));
         return outcome;
     }
 

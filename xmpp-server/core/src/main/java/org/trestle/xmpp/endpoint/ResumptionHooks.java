@@ -50,6 +50,9 @@ public interface ResumptionHooks {
      */
     void deferAckUntil(CompletionStage<?> written);
 
+    /** Like {@link #deferAckUntil}, for a stanza that already has its place in the order, so that later ones need not wait. */
+    void deferOnlyAckUntil(CompletionStage<?> finished);
+
     /**
      * Commits a change that the peer has requested. Features must use this method instead of {@link Tables#commit},
      * also for retries. It fails once the session has failed over to another node, so a late change cannot be applied

@@ -40,6 +40,9 @@ public final class CommitAdmission {
     private static final int HEAD_START = 8 * Weight.USER.timePerUnit;
 
     private static final int MAX_TURN_UNITS = 16;
+    /** The work in which all paused streams should get one turn. It takes about a second. */
+    private static final int WINDOWS_PER_ROUND = 10;
+
     private static final int BYTES_PER_UNIT = 1024;
 
     /** One large stanza does not fill the window of an idle node. */
@@ -123,6 +126,13 @@ public final class CommitAdmission {
             };
         }
 
+        /** Returns whether this stream's changes must not wait in the long batches of an overloaded node. */
+        public boolean isServedFirst() {
+            synchronized (lock) {
+                return weight == Weight.CALL_CONTROL && !paused.isEmpty();
+            }
+        }
+
         private void addInFlight(int units) {
             inFlight += units;
             callControlInFlight += weight == Weight.CALL_CONTROL ? units : 0;
@@ -191,13 +201,18 @@ public final class CommitAdmission {
                 return;
             }
             finishedSinceTurn = 0;
-            // Longer turns cost less, but the other streams wait longer for theirs.
-            int units = hasRoom ? Math.min(MAX_TURN_UNITS, 1 + window.size() / paused.size()) : 1;
+            int units = hasRoom ? unitsPerTurn() : 1;
             Share next = paused.remove();
             virtualTime = Math.max(virtualTime, next.time);
             reserved += units;
             next.execute(() -> next.takeTurn(units));
         }
+    }
+
+    /** The stanzas of one turn share their writes and acknowledgements, but the other streams wait longer for theirs. */
+    private int unitsPerTurn() {
+        return Math.min(
+                Math.min(MAX_TURN_UNITS, window.size() / 4), 1 + WINDOWS_PER_ROUND * window.size() / paused.size());
     }
 
     /** Updates the metrics and the log, and forgets past contention. Called about once a second. */

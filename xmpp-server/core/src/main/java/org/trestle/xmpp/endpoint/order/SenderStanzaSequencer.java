@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
@@ -479,8 +480,11 @@ public final class SenderStanzaSequencer {
      * Counts the commit of a change as work in flight. The rest of a change, such as a join that awaits other joins, does
      * not occupy the log. Messages count from the moment they are handled, so their commits are ignored here.
      */
-    public void trackCommit(CompletionStage<?> commit, Sender sender) {
+    public void trackCommit(CompletionStage<?> commit, Sender sender, Tables tables) {
         if (!handlingMessage && messagesInFlight == 0) {
+            if (shareOf(sender).isServedFirst()) {
+                tables.expedite();
+            }
             Runnable finish = shareOf(sender).start(1);
             commit.whenCompleteAsync(
                     (outcome, failure) -> {
