@@ -57,7 +57,7 @@ final class DomainServiceRegistry implements ServiceDomainStanzaHandler {
     }
 
     @Override
-    public boolean reachesOnlyRealAddresses(Stanza stanza, Jid to) {
-        return of(to.domain()).reachesOnlyRealAddresses(stanza, to);
+    public @Nullable List<Jid> otherUsersAffectedBy(Stanza stanza, Jid to) {
+        return of(to.domain()).otherUsersAffectedBy(stanza, to);
     }
 }

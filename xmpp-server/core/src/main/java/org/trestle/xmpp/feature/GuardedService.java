@@ -55,7 +55,7 @@ record GuardedService(ServiceDomainStanzaHandler service, HandlerPolicy policy, 
     }
 
     @Override
-    public boolean reachesOnlyRealAddresses(Stanza stanza, Jid to) {
-        return service.reachesOnlyRealAddresses(stanza, to);
+    public @Nullable List<Jid> otherUsersAffectedBy(Stanza stanza, Jid to) {
+        return service.otherUsersAffectedBy(stanza, to);
     }
 }

@@ -33,6 +33,7 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
 final class ClusterDeliveryPaths implements DeliveryPaths {
     private static final String ROSTER = "jabber:iq:roster";
     private static final String ARCHIVE = "urn:xmpp:mam:2";
+    private static final String ROOM_ADMIN = "http://jabber.org/protocol/muc#admin";
 
     /** A confirmation that all senders share who ask for one during the same iteration of an event loop. */
     private static final class Confirmation {
@@ -76,13 +77,26 @@ final class ClusterDeliveryPaths implements DeliveryPaths {
             return StanzaPath.CHANGE;
         }
         return switch (domains.of(to.domain())) {
-            case SERVICE ->
-                isArchivedPrivateMessage(stanza, to)
-                        ? StanzaPath.CHANGE
-                        : services.domains().pathOf(stanza, to);
+            case SERVICE -> pathToService(stanza, to, sender);
             case ACCOUNTS -> pathToAccounts(stanza, to, from, sender);
             case COMPONENT, ANOTHER_SERVER -> StanzaPath.DIRECT;
         };
+    }
+
+    /**
+     * A service's changes of roles and affiliations count as using only the log, so that they need no confirmations between
+     * them. The room sends its notices to absent users when every node has applied the change.
+     */
+    private StanzaPath pathToService(Stanza stanza, Jid to, Priority sender) {
+        StanzaPath path = isArchivedPrivateMessage(stanza, to)
+                ? StanzaPath.CHANGE
+                : services.domains().pathOf(stanza, to);
+        return path == StanzaPath.CHANGE
+                        && sender == Priority.RESERVED
+                        && stanza instanceof Iq
+                        && stanza.content().hasChild("query", ROOM_ADMIN)
+                ? StanzaPath.ROOM_CHANGE
+                : path;
     }
 
     /** Returns whether the occupant of a room may get this stanza from the log, although others get it over the bus. */
@@ -146,10 +160,12 @@ final class ClusterDeliveryPaths implements DeliveryPaths {
                     && (to.local() == null || to.bare().equals(from.bare()));
             return isForServer || path.reachesAnybody() ? null : List.of(recipientAt(to, kind));
         }
-        if (!services.domains().reachesOnlyRealAddresses(stanza, to)) {
+        List<Jid> others = services.domains().otherUsersAffectedBy(stanza, to);
+        if (others == null) {
             return null;
         }
         List<Jid> audience = new ArrayList<>();
+        others.forEach(each -> audience.add(recipientAt(each, domains.of(each.domain()))));
         if (to.local() != null) {
             audience.add(to);
         }

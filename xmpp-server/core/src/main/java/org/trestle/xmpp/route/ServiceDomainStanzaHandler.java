@@ -54,10 +54,11 @@ public interface ServiceDomainStanzaHandler {
     }
 
     /**
-     * Returns whether a stanza affects nothing but its addressee and the {@linkplain #realAddressesOf users for whom that
-     * stands}. A service's stanzas for other addressees then need not wait for it. Runs on the sender's event loop.
+     * Returns whom a stanza affects besides its addressee and the {@linkplain #realAddressesOf users for whom that
+     * stands}, or null if it may affect anybody. A service's stanzas for other users need not wait for it. Runs on the
+     * sender's event loop.
      */
-    default boolean reachesOnlyRealAddresses(Stanza stanza, Jid to) {
-        return false;
+    default @Nullable List<Jid> otherUsersAffectedBy(Stanza stanza, Jid to) {
+        return null;
     }
 }

@@ -83,8 +83,8 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
     }
 
     @Override
-    public boolean reachesOnlyRealAddresses(Stanza stanza, Jid to) {
-        return to.resource() != null;
+    public @Nullable List<Jid> otherUsersAffectedBy(Stanza stanza, Jid to) {
+        return to.resource() == null ? null : List.of();
     }
 
     /**

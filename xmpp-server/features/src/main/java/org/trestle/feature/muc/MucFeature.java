@@ -159,8 +159,8 @@ public final class MucFeature implements Feature {
                     }
 
                     @Override
-                    public boolean reachesOnlyRealAddresses(Stanza stanza, Jid to) {
-                        return requests.reachesOnlyOccupants(stanza, to);
+                    public @Nullable List<Jid> otherUsersAffectedBy(Stanza stanza, Jid to) {
+                        return RoomStanzaDispatcher.otherUsersAffectedBy(stanza, to);
                     }
 
                     @Override

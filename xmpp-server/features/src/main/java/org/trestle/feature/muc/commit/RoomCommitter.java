@@ -7,16 +7,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.Priority;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.feature.muc.model.LiveRoom;
+import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.feature.muc.store.RoomLog;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
@@ -70,149 +73,156 @@ public final class RoomCommitter {
     /** Commits a change. {@code done} runs when it has been applied. The result completes on the sender's event loop, after
      * {@code done} has run or the request was refused. */
     public CompletionStage<Void> change(Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done) {
-        return start(stanza, sender, decision, done, this::attemptNow);
+        Request request = new Request(stanza, sender, decision, false, done);
+        backlog.track(stanza, sender, request.completed);
+        request.attempt(false);
+        return request.completed;
     }
 
     /** Like {@link #change}, for a request to join a room. The join also waits until {@code joins} lets it start. */
     public void join(Stanza stanza, ConnectedPeer sender, BareJid room, JoinScheduler joins, Decision decision) {
-        start(
+        Request request = new Request(stanza, sender, decision, false, () -> {});
+        backlog.track(stanza, sender, request.completed);
+        joins.schedule(
+                room,
                 stanza,
                 sender,
-                decision,
-                () -> {},
-                (arrived, by, enters, entered, completed) -> joins.schedule(
-                        room,
-                        arrived,
-                        by,
-                        completed,
-                        () -> attemptNow(arrived, by, enters, entered, completed),
-                        refused -> refuse(arrived, by, refused)));
+                request.completed,
+                () -> request.attempt(false),
+                refused -> refuse(stanza, sender, refused));
     }
 
     /**
-     * Like {@link #change}, for a change that affects other users. This node first catches up with the log, so that the
-     * change takes into account occupants who have just joined through other nodes. {@code done} runs when every
-     * reachable node has applied the change.
+     * Like {@link #change}, for a change that affects other users. {@code done} runs when every reachable node has applied the
+     * change. After a change of roles or affiliations, a service's next stanza waits only until this node has, so that the slowest
+     * node does not limit the rate of such changes.
      */
     public CompletionStage<Void> changeForAll(
             Stanza stanza, ConnectedPeer sender, LiveRoom live, Decision decision, Runnable done) {
-        // A locked room admits only its owners, so there is nobody to wait for.
-        FirstAttempt first = live.isLocked() ? this::attemptNow : this::catchUp;
-        return start(
-                stanza,
-                sender,
-                decision,
-                done,
-                (request, by, change, finish, completed) -> first.run(
-                        request,
-                        by,
-                        change,
-                        () -> log.awaitAppliedEverywhere().whenComplete((applied, failed) -> by.runLater(finish)),
-                        completed));
+        Request request = new Request(stanza, sender, decision, true, done);
+        boolean isPipelined = log.checksPreconditions()
+                && sender.priority() == Priority.RESERVED
+                && stanza instanceof Iq
+                && stanza.content().hasChild("query", MucElements.ADMIN);
+        backlog.track(stanza, sender, isPipelined ? request.decided : request.completed);
+        if (isPipelined) {
+            sender.deferOnlyAckUntil(request.completed);
+        }
+        // Without preconditions, the change could miss occupants who have just joined through other nodes.
+        // A locked room admits only its owners.
+        if (log.checksPreconditions() || live.isLocked()) {
+            request.attempt(false);
+        } else {
+            request.catchUpAndAttempt();
+        }
+        return request.completed;
     }
 
-    /** A callback that makes the first attempt to compute and commit a change of a room. */
-    private interface FirstAttempt {
-        void run(
-                Stanza stanza,
-                ConnectedPeer sender,
-                Decision decision,
-                Runnable done,
-                CompletableFuture<Void> completed);
-    }
+    /** One request for a change. Its stages complete on the sender's event loop. */
+    private final class Request {
+        /** Completes when this node has applied the change, or has refused it. */
+        final CompletableFuture<Void> decided = new CompletableFuture<>();
 
-    private CompletionStage<Void> start(
-            Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done, FirstAttempt submit) {
-        CompletableFuture<Void> completed = new CompletableFuture<>();
-        backlog.track(stanza, sender, completed);
-        Runnable thenComplete = () -> {
+        /** Completes when the request has also been answered. */
+        final CompletableFuture<Void> completed = new CompletableFuture<>();
+
+        private final Stanza stanza;
+        private final ConnectedPeer sender;
+        private final Decision decision;
+        private final boolean isForAll;
+        private final Runnable done;
+
+        Request(Stanza stanza, ConnectedPeer sender, Decision decision, boolean isForAll, Runnable done) {
+            this.stanza = stanza;
+            this.sender = sender;
+            this.decision = decision;
+            this.isForAll = isForAll;
+            this.done = done;
+        }
+
+        /**
+         * Waits until this node has applied all committed changes, and then attempts the change. The sender may be relying
+         * on a change that so far only another node has applied, such as the creation of the room.
+         */
+        void catchUpAndAttempt() {
+            log.catchUp().whenComplete((caughtUp, failed) -> sender.runLater(() -> attempt(true)));
+        }
+
+        /** @param caughtUp whether this node has caught up with the log since the request arrived */
+        void attempt(boolean caughtUp) {
+            OptimisticUpdate.retry(
+                            number -> attemptOnce(new ReadSet(number), caughtUp || number > 1),
+                            conflict -> conflict,
+                            () -> new RoomException(
+                                    Condition.RESOURCE_CONSTRAINT,
+                                    "too many concurrent changes to this room; try again"))
+                    .whenComplete((finished, failed) -> {
+                        if (failed != null) {
+                            fail(failed);
+                        }
+                    });
+        }
+
+        /** Completes with true after a conflict. A decision that commits nothing has no preconditions to check. */
+        private CompletionStage<Boolean> attemptOnce(ReadSet reads, boolean caughtUp) {
+            CompletionStage<Tables.Outcome> written;
+            batcher.flush(sender.loop());
+            try {
+                written = write(sender, () -> reads.decide(decision::decide), change -> log.append(change, sender));
+            } catch (RoomException refused) {
+                if (caughtUp) {
+                    return CompletableFuture.failedFuture(refused);
+                }
+                catchUpAndAttempt();
+                return CompletableFuture.completedFuture(false);
+            }
+            if (written == null) {
+                if (isForAll && !caughtUp) {
+                    catchUpAndAttempt();
+                } else {
+                    succeed();
+                }
+                return CompletableFuture.completedFuture(false);
+            }
+            return written.whenCompleteAsync(
+                            (outcome, failed) -> {
+                                if (failed == null && outcome.applied()) {
+                                    succeed();
+                                }
+                            },
+                            sender::runLater)
+                    .thenApply(outcome -> !outcome.applied());
+        }
+
+        private void succeed() {
+            if (isForAll) {
+                log.awaitAppliedEverywhere().whenComplete((applied, failed) -> sender.runLater(this::answer));
+            } else {
+                answer();
+            }
+            decided.complete(null);
+        }
+
+        private void answer() {
             done.run();
             completed.complete(null);
-        };
-        submit.run(stanza, sender, decision, thenComplete, completed);
-        return completed;
-    }
+        }
 
-    private void attemptNow(
-            Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
-        attempt(stanza, sender, decision, done, completed, false);
-    }
-
-    /**
-     * Waits until this node has applied all committed changes, and then attempts the change. The sender may be relying
-     * on a change that so far only another node has applied, such as the creation of the room.
-     */
-    private void catchUp(
-            Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
-        log.catchUp()
-                .whenComplete((caughtUp, failed) ->
-                        sender.runLater(() -> attempt(stanza, sender, decision, done, completed, true)));
-    }
-
-    /** @param caughtUp whether this node has caught up with the log since the request arrived */
-    private void attempt(
-            Stanza stanza,
-            ConnectedPeer sender,
-            Decision decision,
-            Runnable done,
-            CompletableFuture<Void> completed,
-            boolean caughtUp) {
-        OptimisticUpdate.retry(
-                        number -> attemptOnce(
-                                stanza, sender, decision, new ReadSet(number), done, completed, caughtUp || number > 1),
-                        conflict -> conflict,
-                        () -> new RoomException(
-                                Condition.RESOURCE_CONSTRAINT, "too many concurrent changes to this room; try again"))
-                .whenComplete((finished, failed) -> {
-                    if (failed != null) {
-                        Throwable cause = FailureCauses.cause(failed);
-                        if (cause instanceof RuntimeException) {
-                            LOG.error("a room change failed: internal error", cause);
-                        }
-                        refuse(
-                                stanza,
-                                sender,
-                                cause instanceof RoomException refused
-                                        ? refused
-                                        : new RoomException(CommitFailureStanzaErrors.error(
-                                                failed, "the cluster did not answer; try again")));
-                        completed.complete(null);
-                    }
-                });
-    }
-
-    /** Completes on the sender's event loop, with true after a conflict. */
-    private CompletionStage<Boolean> attemptOnce(
-            Stanza stanza,
-            ConnectedPeer sender,
-            Decision decision,
-            ReadSet reads,
-            Runnable done,
-            CompletableFuture<Void> completed,
-            boolean caughtUp) {
-        CompletionStage<Tables.Outcome> written;
-        batcher.flush(sender.loop());
-        try {
-            written = write(sender, () -> reads.decide(decision::decide), change -> log.append(change, sender));
-        } catch (RoomException refused) {
-            if (caughtUp) {
-                return CompletableFuture.failedFuture(refused);
+        private void fail(Throwable failure) {
+            Throwable cause = FailureCauses.cause(failure);
+            if (cause instanceof RuntimeException) {
+                LOG.error("a room change failed: internal error", cause);
             }
-            catchUp(stanza, sender, decision, done, completed);
-            return CompletableFuture.completedFuture(false);
+            refuse(
+                    stanza,
+                    sender,
+                    cause instanceof RoomException refused
+                            ? refused
+                            : new RoomException(
+                                    CommitFailureStanzaErrors.error(failure, "the cluster did not answer; try again")));
+            decided.complete(null);
+            completed.complete(null);
         }
-        if (written == null) {
-            done.run();
-            return CompletableFuture.completedFuture(false);
-        }
-        return written.whenCompleteAsync(
-                        (outcome, failed) -> {
-                            if (failed == null && outcome.applied()) {
-                                done.run();
-                            }
-                        },
-                        sender::runLater)
-                .thenApply(outcome -> !outcome.applied());
     }
 
     /** Computes and submits the change. Returns null if nothing changes. */

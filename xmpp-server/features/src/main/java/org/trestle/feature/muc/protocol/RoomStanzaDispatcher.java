@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -149,17 +150,28 @@ public final class RoomStanzaDispatcher {
                 : StanzaPath.ROOM_MESSAGE;
     }
 
-    /** Returns whether a stanza neither depends on other rooms nor causes an invitation or a notice to an absent user. */
-    public boolean reachesOnlyOccupants(Stanza stanza, Jid to) {
+    /** Returns the users whose affiliation a stanza names, or null if it depends on other rooms or may invite somebody. */
+    public static @Nullable List<Jid> otherUsersAffectedBy(Stanza stanza, Jid to) {
         if (to.local() == null) {
-            return stanza instanceof Iq && stanza.content().hasChild("query", RoomDiscovery.INFO);
+            return stanza instanceof Iq && stanza.content().hasChild("query", RoomDiscovery.INFO) ? List.of() : null;
         }
         if (to instanceof FullJid || stanza instanceof Presence) {
-            return true;
+            return List.of();
         }
-        return stanza instanceof Message message
-                ? message.type() == Message.Type.GROUPCHAT
-                : store.rules(to.domain()).areMeetings() || !stanza.content().hasChild("query", MucElements.ADMIN);
+        if (stanza instanceof Message message) {
+            return message.type() == Message.Type.GROUPCHAT ? List.of() : null;
+        }
+        Element query =
+                stanza.content().hasChild("query", MucElements.ADMIN) ? stanza.child("query", MucElements.ADMIN) : null;
+        List<Jid> named = query == null
+                ? List.of()
+                : query.children().stream()
+                        .map(item -> item.attribute("jid"))
+                        .filter(Objects::nonNull)
+                        .map(Jid::parse)
+                        .filter(Objects::nonNull)
+                        .toList();
+        return named.stream().anyMatch(each -> each.local() == null) ? null : named;
     }
 
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
