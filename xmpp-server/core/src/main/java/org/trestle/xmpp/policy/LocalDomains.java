@@ -19,6 +19,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
     /** The name of the replicated table whose keys are the hosted domains. */
     public static final String TABLE = "domains";
 
+    private final Object refreshing = new Object();
     private final Tables tables;
     private final Supplier<? extends Collection<String>> configured;
     private final ListenerRegistration subscription;
@@ -37,8 +38,18 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
         removalListener = listener;
     }
 
-    /** Reads the configuration and the table again. */
+    /** Reads the configuration and the table again. The lock keeps an older reading from replacing a newer one. */
     public void refresh() {
+        Set<String> removed;
+        synchronized (refreshing) {
+            removed = new HashSet<>(domains);
+            domains = read();
+            removed.removeAll(domains);
+        }
+        removed.forEach(removalListener);
+    }
+
+    private Set<String> read() {
         Set<String> fresh = new HashSet<>();
         for (String domain : configured.get()) {
             fresh.add(Jid.canonicalDomain(domain));
@@ -46,13 +57,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
         for (Row row : tables.rows(TABLE)) {
             fresh.add(row.key());
         }
-        Set<String> before = domains;
-        domains = Set.copyOf(fresh);
-        for (String domain : before) {
-            if (!fresh.contains(domain)) {
-                removalListener.accept(domain);
-            }
-        }
+        return Set.copyOf(fresh);
     }
 
     @Override
