@@ -26,6 +26,9 @@ import org.trestle.protocol.xml.Element;
 final class MessageCostTest extends ReplicatedClusterFixture {
     private static final int STANZAS = 20;
 
+    /** The limits are those of Java 17. With the same classes and schedule, Java 25 allocates up to this much more. */
+    private static final int NEWER_JAVA_BYTES = Runtime.version().feature() > 17 ? 1_200 : 0;
+
     /** The sender's node replicates its count of handled stanzas. */
     private static final int SENDER_FRAMES = 1;
 
@@ -135,7 +138,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 handOffs + " hand-offs, " + allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
         System.out.println("measured: " + measured);
         assertTrue(handOffs > 0 && handOffs <= limit.handOffs(), measured);
-        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
+        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes() + NEWER_JAVA_BYTES, measured);
         assertTrue(logBytes <= limit.logBytes(), measured);
     }
 
