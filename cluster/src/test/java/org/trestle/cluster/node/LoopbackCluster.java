@@ -44,15 +44,9 @@ final class LoopbackCluster implements AutoCloseable {
     static final String NETWORK = System.getProperty(
             "trestle.test.network", network(ProcessHandle.current().pid()));
 
-    /** The LAN tuning, except that a pause of a few seconds neither fences a node nor fails a command. */
-    private static final LogTuning TUNING = new LogTuning(
-            LogTuning.LAN.election(),
-            LogTuning.LAN.heartbeat(),
-            LogTuning.LAN.request(),
-            Duration.ofSeconds(30),
-            LogTuning.LAN.pending());
+    /** The default of {@code trestle.cluster.lease}. */
+    private static final Duration LEASE = Duration.ofSeconds(2);
 
-    private static final Duration LEASE = Duration.ofSeconds(10);
     private static final int SOON_SECONDS = 120;
 
     private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(4, NioIoHandler.newFactory());
@@ -113,7 +107,7 @@ final class LoopbackCluster implements AutoCloseable {
                 new InetSocketAddress(host, PORT),
                 new NodeAddress(host, PORT),
                 new NodeAddress(host, 5222),
-                TUNING,
+                LogTuning.LAN,
                 lease);
     }
 
