@@ -94,6 +94,24 @@ final class ClientStateTest {
         assertEquals(3.0, cluster.node(1).counted("xmpp.csi.saved"));
     }
 
+    /** The client learns from its own departure that the occupants whom it knew are no longer kept up to date. */
+    @Test
+    void aClientsDepartureFromARoomIsNotReplacedByItsNextJoin() throws Exception {
+        String mucUser = "http://jabber.org/protocol/muc#user";
+        Element own = Element.of("x", mucUser)
+                .child(Element.of("status", mucUser).attribute("code", "110").build())
+                .build();
+        bob.nonza("inactive");
+        sendPresence("ann", Presence.Type.AVAILABLE, "1");
+        bridge.send(Presence.of(Presence.Type.UNAVAILABLE, occupant("bob"), bob.jid, own));
+        bridge.send(Presence.of(Presence.Type.AVAILABLE, occupant("bob"), bob.jid, own));
+        hello();
+        expectStatus("ann", "1");
+        bob.expectPresence(Presence.Type.UNAVAILABLE, occupant("bob"));
+        bob.expectPresence(Presence.Type.AVAILABLE, occupant("bob"));
+        bob.expectMessage("hello");
+    }
+
     @Test
     void anActiveClientGetsQueuedStanzasAndThenNewOnesImmediately() throws Exception {
         bob.nonza("inactive").nonza("inactive");

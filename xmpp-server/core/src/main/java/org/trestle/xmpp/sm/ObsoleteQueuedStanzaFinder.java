@@ -16,8 +16,6 @@ import org.trestle.protocol.xml.Element;
  * and presence that is out of date.
  */
 final class ObsoleteQueuedStanzaFinder {
-    private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
-
     private ObsoleteQueuedStanzaFinder() {}
 
     /**
@@ -49,16 +47,9 @@ final class ObsoleteQueuedStanzaFinder {
                 && ChatStates.hasNoOtherContent(children);
     }
 
-    /**
-     * Returns whether the stanza is available or unavailable presence without MUC status codes. Status codes report
-     * events, such as a nickname change or a removal, so a later presence does not make them obsolete.
-     */
     private static boolean isPlainAvailability(Stanza stanza) {
-        if (!(stanza instanceof Presence presence)
-                || (presence.type() != Presence.Type.AVAILABLE && presence.type() != Presence.Type.UNAVAILABLE)) {
-            return false;
-        }
-        Element occupant = presence.child("x", MUC_USER);
-        return occupant == null || occupant.child("status", MUC_USER) == null;
+        return stanza instanceof Presence presence
+                && (presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)
+                && !presence.reportsRoomEvent();
     }
 }

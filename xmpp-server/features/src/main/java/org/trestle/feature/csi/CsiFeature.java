@@ -15,8 +15,8 @@ import org.trestle.xmpp.session.UserSession;
 
 /**
  * Implements XEP-0352. Presence for an inactive client is queued until an important stanza must be sent, and only the
- * latest presence of each sender is kept. Chat states for an inactive client are dropped. A resumed stream starts as
- * active (XEP-0352 5.2).
+ * latest presence of each sender is kept, unless an earlier one reports an event in a room. Chat states for an inactive
+ * client are dropped. A resumed stream starts as active (XEP-0352 5.2).
  */
 public final class CsiFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:csi:0";

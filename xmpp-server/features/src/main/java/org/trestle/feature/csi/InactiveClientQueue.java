@@ -77,10 +77,14 @@ final class InactiveClientQueue implements CsiQueue {
         if (from == null) {
             return false;
         }
-        // Remove the sender's older presence first, so that the new presence is added at the end of the queue and
-        // arrival order is preserved.
-        Presence before = waiting.remove(from);
+        Presence before = waiting.get(from);
         if (before != null) {
+            if (before.reportsRoomEvent()) {
+                return false;
+            }
+            // Remove the sender's older presence first, so that the new presence is added at the end of the queue and
+            // arrival order is preserved.
+            waiting.remove(from);
             bytes -= before.footprint() - OVERHEAD_BYTES;
             saved.increment();
         }

@@ -13,6 +13,7 @@ public record Presence(
         @Nullable String id,
         @Nullable String lang,
         Payload content) implements Stanza {
+    private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
 
     /** The presence types (RFC 6121 4.7.1). */
     public enum Type {
@@ -45,6 +46,15 @@ public record Presence(
     /** Creates a presence with these children and no ID. */
     public static Presence of(Type type, @Nullable Jid from, @Nullable Jid to, Element... content) {
         return new Presence(type, to, from, null, null, Payload.of(content));
+    }
+
+    /**
+     * Returns whether this presence has a status code of XEP-0045. Status codes report events, such as a new nickname or the
+     * recipient's own departure from a room, so a later presence of the same sender does not make this one obsolete.
+     */
+    public boolean reportsRoomEvent() {
+        Element occupant = child("x", MUC_USER);
+        return occupant != null && occupant.child("status", MUC_USER) != null;
     }
 
     @Override
