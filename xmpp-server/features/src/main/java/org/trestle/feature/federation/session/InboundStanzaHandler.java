@@ -184,14 +184,19 @@ final class InboundStanzaHandler {
     }
 
     /**
-     * Returns whether this node has been without a lease during this stream. It may then have dropped stanzas for the peer
-     * to resend, so the stream's count must not advance even when the node serves again. Thread-safe.
+     * Returns whether this node has been without a lease during this stream, or another connection has resumed it. The node may then
+     * have dropped stanzas for the peer to resend, so the stream's count must not advance even when the node serves again. Thread-safe.
      */
     boolean isSuperseded() {
         if (services.endpoints().replication().mayHaveFailedOver()) {
             superseded = true;
         }
         return superseded;
+    }
+
+    /** Leaves the unacknowledged stanzas to the connection that has resumed this stream. */
+    void supersede() {
+        superseded = true;
     }
 
     /** Closes a superseded stream, so that the peer resumes it. The connection may still be dispatching its input. */

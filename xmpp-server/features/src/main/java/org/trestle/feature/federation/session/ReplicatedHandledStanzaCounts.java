@@ -49,6 +49,9 @@ public final class ReplicatedHandledStanzaCounts {
     private final Map<String, CompletableFuture<Void>> finalCounts = new HashMap<>();
     private final Map<String, Integer> counts = BoundedMap.lru(MAX_STREAMS);
 
+    /** For each closed connection whose final count has not been recorded, the action that discards its waiting stanzas. */
+    private final Map<String, Runnable> unfinished = BoundedMap.lru(MAX_STREAMS);
+
     public ReplicatedHandledStanzaCounts(Cluster cluster, EventLoop loop, Replication replication) {
         this.cluster = cluster;
         this.loop = loop;
@@ -98,12 +101,16 @@ public final class ReplicatedHandledStanzaCounts {
      * stanzas on another node could overtake one that is still in flight.
      *
      * @param whenSafe runs a task on the event loop when the stanzas are safe
+     * @param supersede runs if the stream is resumed before that. The peer then resends the stanzas, and the closed connection
+     *     must not handle them too, because it might refuse one whose other copy is delivered.
      */
-    void recordFinal(String key, int count, Consumer<Runnable> whenSafe) {
+    void recordFinal(String key, int count, Consumer<Runnable> whenSafe, Runnable supersede) {
+        unfinished.put(key, supersede);
         CompletableFuture<Void> recorded = new CompletableFuture<>();
         finalCounts.put(key, recorded);
         recorded.thenRun(() -> finalCounts.remove(key, recorded));
         whenSafe.accept(() -> {
+            unfinished.remove(key, supersede);
             record(key, count);
             recorded.complete(null);
         });
@@ -150,7 +157,13 @@ public final class ReplicatedHandledStanzaCounts {
         }
         return finalCounts
                 .getOrDefault(key, CompletableFuture.completedFuture(null))
-                .thenApply(done -> encode(counts.get(key)));
+                .thenApply(done -> {
+                    Runnable supersede = unfinished.remove(key);
+                    if (supersede != null) {
+                        supersede.run();
+                    }
+                    return encode(counts.get(key));
+                });
     }
 
     private static byte[] encode(@Nullable Integer count) {

@@ -431,7 +431,8 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
         if (inbound.isResumable()) {
             services.counts().detach(inbound.sequenceId(), this);
             if (!inbound.isSuperseded()) {
-                services.counts().recordFinal(inbound.sequenceId(), inbound.received(), inbound::whenSafe);
+                services.counts()
+                        .recordFinal(inbound.sequenceId(), inbound.received(), inbound::whenSafe, inbound::supersede);
             }
         }
         String error = connection.peerError();
