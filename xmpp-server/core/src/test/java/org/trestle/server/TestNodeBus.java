@@ -114,7 +114,7 @@ abstract class TestNodeBus implements NodeBus {
     }
 
     /** Holds back the frames that other nodes send to this one, or releases them in order. */
-    void jammed(boolean now) {
+    public void jammed(boolean now) {
         synchronized (jam) {
             jammed = now;
             if (!now) {

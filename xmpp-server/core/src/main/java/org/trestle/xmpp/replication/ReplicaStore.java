@@ -261,7 +261,7 @@ final class ReplicaStore implements SessionReplicas {
                         || !cluster.standbys().acceptsReplicas(cluster.self()))) {
             return;
         }
-        if (move == null || !hasSnapshotAfter(binding.session(), move)) {
+        if (move == null || !hasSnapshotAfter(binding.session(), move.index())) {
             expected.add(binding, move, isSpare, cluster.standbys().standbyOf(binding.node()));
             if (move != null) {
                 endpoints.invalidateLookups();
@@ -277,9 +277,9 @@ final class ReplicaStore implements SessionReplicas {
                         && (recorded == null || !cluster.standbys().acceptsReplicas(recorded)));
     }
 
-    private boolean hasSnapshotAfter(String session, SessionMove move) {
+    private boolean hasSnapshotAfter(String session, long moveIndex) {
         SessionReplica replica = replicas.get(session);
-        return replica != null && SessionReplicaConverter.moveIndex(replica) >= move.index();
+        return replica != null && SessionReplicaConverter.moveIndex(replica) >= moveIndex;
     }
 
     /**
@@ -381,7 +381,7 @@ final class ReplicaStore implements SessionReplicas {
             outdated.add(session); // The replica is from before the session was restored here.
         }
         SessionMove move = expected.moveTo(session, before.node());
-        if (move == null || cluster.level() < Cluster.LEVEL_VERIFIED_DATA || hasSnapshotAfter(session, move)) {
+        if (move == null || cluster.level() < Cluster.LEVEL_VERIFIED_DATA || hasSnapshotAfter(session, move.index())) {
             return;
         }
         SessionReplica collected = expected.remove(session);
@@ -410,7 +410,7 @@ final class ReplicaStore implements SessionReplicas {
     /** Prepares the state of a session that has moved away from this node, for its new node to fetch. */
     void moved(Binding before, SessionMove move) {
         String session = before.session();
-        if (!before.node().equals(cluster.self()) && hasSnapshotAfter(session, move)) {
+        if (!before.node().equals(cluster.self()) && hasSnapshotAfter(session, move.index())) {
             return; // The new node's snapshot has overtaken the log entry, so this move does not outdate the replica.
         }
         boolean movesFromReplica = before.waiting() && before.node().equals(cluster.self());
@@ -461,10 +461,12 @@ final class ReplicaStore implements SessionReplicas {
         SessionReplica collected = expected.remove(session, move.source);
         awaitingFrames.put(session, move);
         lost.whenDrained(move.source, () -> {
-            // If the new node has replicated the session meanwhile, the replica is a newer one and must stay.
+            // If the session has been replicated since the move, the replica is a newer one and must stay. It may even
+            // be from the same node, if that node has recovered and the session has returned to it.
             // This node is itself the source if it was fenced while the session was moving here.
             NodeId source = sources.getOrDefault(session, move.source);
-            boolean isReplaced = !source.equals(move.source) && !source.equals(cluster.self());
+            boolean isReplaced = (!source.equals(move.source) && !source.equals(cluster.self()))
+                    || hasSnapshotAfter(session, move.index);
             if (isFirstMove && !isReplaced) {
                 outdated.remove(session);
             }
