@@ -41,7 +41,7 @@ public final class CommitAdmission {
 
     private static final int MAX_TURN_UNITS = 16;
     /** The work in which all paused streams should get one turn. It takes about a second. */
-    private static final int WINDOWS_PER_ROUND = 10;
+    private static final int WINDOWS_PER_ROUND = 20;
 
     private static final int BYTES_PER_UNIT = 1024;
 

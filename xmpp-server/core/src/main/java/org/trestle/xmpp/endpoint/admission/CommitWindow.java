@@ -8,7 +8,7 @@ import java.time.Duration;
  * queued. One unit of work is a small stanza. Not thread-safe.
  */
 final class CommitWindow {
-    static final Duration QUEUE_DELAY = Duration.ofMillis(100);
+    static final Duration QUEUE_DELAY = Duration.ofMillis(50);
     static final int MIN_SIZE = 16;
     static final int INITIAL_SIZE = 128;
 
