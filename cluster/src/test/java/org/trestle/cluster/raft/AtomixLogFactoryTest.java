@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.log.EngineConformance;
@@ -50,19 +51,22 @@ final class AtomixLogFactoryTest extends EngineConformance {
         LogTuning small = new LogTuning(usual.election(), usual.heartbeat(), usual.request(), usual.submit(), 4096);
         try (LogCluster nodes = new LogCluster(directory, this::engine, RecordingMachine::new, small)) {
             LogCluster.Node node = nodes.add().start(ReplicatedLogFactory.Start.BOOTSTRAP);
-            LogCluster.submit(node, "first", 1);
+            ReplicatedLog log = node.log();
             List<CompletableFuture<byte[]>> results = new ArrayList<>();
-            node.log().batch(() -> {
+            Runnable fillQueue = () -> {
                 for (int i = 0; i < 100; i++) {
-                    results.add(
-                            node.log().submit(LogCluster.bytes("client" + i)).toCompletableFuture());
+                    results.add(log.submit(LogCluster.bytes("client" + i)).toCompletableFuture());
                 }
                 assertTrue(results.get(99).isCompletedExceptionally(), "the queue is full");
-                results.add(node.log()
-                        .submitUrgent(LogCluster.bytes("an urgent command"))
-                        .toCompletableFuture());
-            });
+                results.add(
+                        log.submitUrgent(LogCluster.bytes("an urgent command")).toCompletableFuture());
+            };
+            // The leader's response to a command starts the next batch. The apply thread sends that response after
+            // the command's callback, so nothing leaves the queue while the callback fills it.
+            List<CompletionStage<Void>> filled = new ArrayList<>();
+            log.batch(() -> filled.add(log.submit(LogCluster.bytes("first")).thenRun(() -> log.batch(fillQueue))));
 
+            LogCluster.get(filled.get(0));
             LogCluster.get(results.get(100));
             LogCluster.get(results.get(0));
             assertEquals(
