@@ -367,8 +367,8 @@ final class CompanyDayIT {
     /** Sends what an ordinary chat client would send with a guest's account. */
     private static void lookAround(OfficeDevice guest) throws Exception {
         String room = "staff@conference." + DOMAIN;
-        guest.send("<presence/><presence to='" + room
-                + "/visitor'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
+        guest.send("<presence/>");
+        guest.send("<presence to='" + room + "/visitor'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
         guest.ask("get", guest.jid(), "<query xmlns='jabber:iq:roster'/>");
         guest.ask(
                 "get",

@@ -48,6 +48,10 @@ final class OfficeDevice implements AutoCloseable {
     private final String installation = UUID.randomUUID().toString();
     private final List<String> received = new ArrayList<>();
     private final AtomicInteger handled = new AtomicInteger();
+
+    /** The stanzas of the session, and the lock that keeps them in the order in which they were written. */
+    private final List<String> sent = new ArrayList<>();
+
     private String token = "";
     private String sessionId = "";
     private int requests;
@@ -80,6 +84,7 @@ final class OfficeDevice implements AutoCloseable {
     String logIn(NodeProcess node, Mechanism mechanism) throws IOException, InterruptedException {
         disconnect();
         handled.set(0);
+        sent.clear();
         String answer = authenticate(
                 node,
                 mechanism,
@@ -94,7 +99,7 @@ final class OfficeDevice implements AutoCloseable {
         return SUCCESS;
     }
 
-    /** Resumes the session. Returns {@link #SUCCESS} or the node's answer. */
+    /** Resumes the session, and resends what the node has not handled (XEP-0198 5). Returns {@link #SUCCESS} or the node's answer. */
     String resume(NodeProcess node, Mechanism mechanism) throws IOException, InterruptedException {
         disconnect();
         String answer = authenticate(
@@ -117,7 +122,7 @@ final class OfficeDevice implements AutoCloseable {
                         + new String(
                                 Hmac.of("HmacSHA256", bytes(token), bytes("Initiator")), StandardCharsets.ISO_8859_1));
         };
-        send("<stream:stream to='" + domain
+        write("<stream:stream to='" + domain
                 + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>"
                 + "<authenticate xmlns='urn:xmpp:sasl:2' mechanism='" + mechanism.saslName + "'><initial-response>"
                 + initial
@@ -126,7 +131,7 @@ final class OfficeDevice implements AutoCloseable {
         while (true) {
             String element = input.next();
             if (element.startsWith("<challenge")) {
-                send(scram.response(element).replace("urn:ietf:params:xml:ns:xmpp-sasl", "urn:xmpp:sasl:2"));
+                write(scram.response(element).replace("urn:ietf:params:xml:ns:xmpp-sasl", "urn:xmpp:sasl:2"));
             } else if (element.startsWith("<stream:error")) {
                 throw new IOException(element);
             } else if (element.startsWith("<failure")) {
@@ -134,6 +139,11 @@ final class OfficeDevice implements AutoCloseable {
                 return element;
             } else if (element.startsWith("<success")) {
                 socket.setSoTimeout(0);
+                if (element.contains("<resumed")) {
+                    int count =
+                            Integer.parseInt(RawClient.attribute(element.substring(element.indexOf("<resumed")), "h"));
+                    write(String.join("", sent.subList(count, sent.size())));
+                }
                 reader = new Thread(() -> read(input), user);
                 reader.setDaemon(true);
                 reader.start();
@@ -147,7 +157,7 @@ final class OfficeDevice implements AutoCloseable {
             while (true) {
                 String element = input.next();
                 if (element.startsWith("<r ")) {
-                    send("<a xmlns='urn:xmpp:sm:3' h='" + handled + "'/>");
+                    write("<a xmlns='urn:xmpp:sm:3' h='" + handled + "'/>");
                     continue;
                 }
                 if (element.startsWith("<presence") || element.startsWith("<message") || element.startsWith("<iq")) {
@@ -173,7 +183,15 @@ final class OfficeDevice implements AutoCloseable {
         }
     }
 
-    void send(String xml) throws IOException {
+    /** Sends one stanza. */
+    void send(String stanza) throws IOException {
+        synchronized (sent) {
+            sent.add(stanza);
+            write(stanza);
+        }
+    }
+
+    private void write(String xml) throws IOException {
         socket.getOutputStream().write(bytes(xml));
     }
 
