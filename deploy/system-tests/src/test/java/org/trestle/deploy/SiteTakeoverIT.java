@@ -74,7 +74,11 @@ final class SiteTakeoverIT {
         content.store(east.get(0));
 
         witness.kill();
-        awaitOutput(west1, "(?s).*the witness witness .* is unreachable, so the loss of a site.*", "xmpp", "alarms");
+        awaitOutput(
+                west1,
+                "(?s).*the witness witness .* is unreachable: it was killed or crashed, so the loss of a site.*",
+                "xmpp",
+                "alarms");
         for (NodeProcess node : east) {
             node.kill();
         }
