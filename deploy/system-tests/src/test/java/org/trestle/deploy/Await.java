@@ -29,6 +29,10 @@ public final class Await {
             if (answer != null) {
                 return answer;
             }
+            if (Thread.currentThread().isInterrupted()) {
+                // JUnit interrupts a test that exceeds its timeout. Every further probe of a socket would fail.
+                throw new AssertionError("the test was interrupted while it waited for this: " + what.get());
+            }
             long now = System.nanoTime();
             if (now - begun > limit.toNanos()) {
                 throw new AssertionError("after " + limit.toMillis() + " ms, this is still not true: " + what.get());
