@@ -74,9 +74,10 @@ final class SiteTakeoverIT {
         content.store(east.get(0));
 
         witness.kill();
+        // A follower names the cause only if it has tried to connect before the leader's verdict.
         awaitOutput(
                 west1,
-                "(?s).*the witness witness .* is unreachable: it was killed or crashed, so the loss of a site.*",
+                "(?s).*the witness witness .* is unreachable(: it was killed or crashed)?, so the loss of a site.*",
                 "xmpp",
                 "alarms");
         for (NodeProcess node : east) {
