@@ -8,6 +8,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.EventExecutorGroup;
+import io.netty.util.internal.ThreadExecutorMap;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -449,17 +451,12 @@ public final class TestCluster implements AutoCloseable {
             return Math.min(state.level(), maxLevel);
         }
 
+        /** Allocates nothing, because the number of calls depends on the schedule and {@link #allocatedBytes} includes them. */
         @Override
         public EventExecutor loop() {
-            for (EventLoopGroup group : Stream.concat(Stream.of(loops, busLoops), serverLoops.stream())
-                    .toList()) {
-                for (EventExecutor loop : group) {
-                    if (loop.inEventLoop()) {
-                        return loop;
-                    }
-                }
-            }
-            return lanes.get(0);
+            EventExecutor current = ThreadExecutorMap.currentExecutor();
+            EventExecutorGroup group = current == null ? null : current.parent();
+            return group == loops || group == busLoops || serverLoops.contains(group) ? current : lanes.get(0);
         }
 
         @Override

@@ -26,9 +26,6 @@ import org.trestle.protocol.xml.Element;
 final class MessageCostTest extends ReplicatedClusterFixture {
     private static final int STANZAS = 20;
 
-    /** The limits are those of Java 17. With the same classes and schedule, Java 25 allocates up to this much more. */
-    private static final int NEWER_JAVA_BYTES = Runtime.version().feature() > 17 ? 1_200 : 0;
-
     /** The sender's node replicates its count of handled stanzas. */
     private static final int SENDER_FRAMES = 1;
 
@@ -37,13 +34,13 @@ final class MessageCostTest extends ReplicatedClusterFixture {
 
     /**
      * The limits for one stanza. They hold for the least favorable schedule, in which every acknowledgement needs a task
-     * of its own. A favorable one saves up to five hand-offs of about 550 bytes each.
+     * of its own. A favorable one saves up to five hand-offs of about 60 bytes each.
      */
     private record Cost(int commands, int frames, int handOffs, int allocatedBytes, int logBytes) {}
 
     @Test
     void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
-        assertCost(new Cost(0, SENDER_FRAMES + 2, 12, 9_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(0, SENDER_FRAMES + 2, 12, 7_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
@@ -52,14 +49,14 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             TestCluster.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
-        assertCost(new Cost(1, SENDER_FRAMES + 1, 8, 36_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(1, SENDER_FRAMES + 1, 8, 35_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 11, 66_000, 400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 11, 63_000, 400),
                 occupants,
                 () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
     }
@@ -71,7 +68,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 16, 110_000, 2_400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 16, 105_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }
@@ -138,7 +135,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 handOffs + " hand-offs, " + allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
         System.out.println("measured: " + measured);
         assertTrue(handOffs > 0 && handOffs <= limit.handOffs(), measured);
-        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes() + NEWER_JAVA_BYTES, measured);
+        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
         assertTrue(logBytes <= limit.logBytes(), measured);
     }
 
