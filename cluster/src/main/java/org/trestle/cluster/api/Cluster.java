@@ -40,6 +40,12 @@ public interface Cluster {
      */
     int LEVEL_READ_CONDITIONS = 8;
 
+    /**
+     * The first feature level (cluster protocol version) at which all members check the term of a bridge's lease where
+     * they deliver its stanzas. The other frames and row encodings of release 1.3.0 depend on it too.
+     */
+    int LEVEL_FENCED_DELIVERY = 9;
+
     NodeId self();
 
     Tables tables();

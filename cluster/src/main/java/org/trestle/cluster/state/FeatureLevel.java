@@ -23,7 +23,7 @@ final class FeatureLevel {
     static final int STANDBY = 2;
 
     /** The feature level that this release supports. */
-    static final int CURRENT = Cluster.LEVEL_READ_CONDITIONS;
+    static final int CURRENT = Cluster.LEVEL_FENCED_DELIVERY;
 
     private static final int FIRST = 1;
     private static final String PREFIX = "level/";
