@@ -47,6 +47,9 @@ public final class PasswordFieldCheck {
                 return "the password " + rule.problem() + " (if the value is intended, use \"xmpp user add\")";
             }
         }
+        if (SecretPlaceholders.isEncrypted(field) || SecretPlaceholders.isTemplate(field)) {
+            return "the password is " + SecretPlaceholders.describe(field) + "; " + PLAIN_TEXT;
+        }
         return null;
     }
 }

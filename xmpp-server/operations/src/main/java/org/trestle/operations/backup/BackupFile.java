@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
 import org.trestle.runtime.shell.UnusableFileException;
@@ -19,6 +20,8 @@ final class BackupFile {
 
     /** The file name extension of backups. */
     static final String EXTENSION = ".bak";
+
+    private static final String PASSPHRASE_NAME = "passphrase of the backup";
 
     private final ConsoleRequest request;
     private final String name;
@@ -44,7 +47,7 @@ final class BackupFile {
     /** Asks for the passphrase and verifies the file that the first argument names. */
     static BackupFile open(ConsoleRequest request) throws ConsoleException, IOException {
         String name = locate(request.terminal(), request.argument(0));
-        String passphrase = request.secret(PASSPHRASE_OPTION, "passphrase of the backup", false);
+        String passphrase = passphrase(request, name);
         try (InputStream in = request.terminal().open(name)) {
             BackupCipher cipher = BackupCipher.read(new DataInputStream(in), passphrase);
             BackupSummary summary = BackupSummary.of(new BackupReader(in, cipher));
@@ -52,6 +55,40 @@ final class BackupFile {
             return new BackupFile(request, name, cipher, passphrase, summary);
         } catch (UnusableFileException unusable) {
             throw refused(name, unusable);
+        }
+    }
+
+    /** An earlier release may have encrypted the backup with the header of the passphrase's file, and it must still open. */
+    private static String passphrase(ConsoleRequest request, String backup) throws ConsoleException, IOException {
+        String file = request.option(PASSPHRASE_OPTION);
+        if (file == null || request.terminal().suppliedSecret(PASSPHRASE_OPTION) != null) {
+            return request.secret(PASSPHRASE_OPTION, PASSPHRASE_NAME, false);
+        }
+        byte[] content = request.terminal().file(file);
+        String source = file.equals("-") ? "standard input" : file;
+        String header = SecretFileParser.firstLine(content);
+        try {
+            String passphrase = SecretFileParser.of(content, PASSPHRASE_NAME, source);
+            if (passphrase.equals(header) || !opens(request, backup, header)) {
+                return passphrase;
+            }
+        } catch (ConsoleException refused) {
+            if (!opens(request, backup, header)) {
+                throw refused;
+            }
+        }
+        request.progress("WARNING: this backup is encrypted with the first line of " + source
+                + ", which others may be able to guess; protect the backup like an unencrypted one");
+        return header;
+    }
+
+    private static boolean opens(ConsoleRequest request, String backup, String passphrase)
+            throws ConsoleException, IOException {
+        try (InputStream in = request.terminal().open(backup)) {
+            BackupCipher.read(new DataInputStream(in), passphrase);
+            return true;
+        } catch (UnusableFileException unusable) {
+            return false;
         }
     }
 

@@ -27,6 +27,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.pki.PkiFileResolver;
@@ -261,7 +262,7 @@ public final class ClusterCommands implements Subsystem {
         NodeAddress member = address(request.argument(0), "join <address> <token>");
         String token = request.argumentOrNull(1);
         if (token != null && token.equals("-")) {
-            token = new String(request.terminal().file("-"), StandardCharsets.UTF_8).strip();
+            token = SecretFileParser.token(request.terminal().file("-"), "standard input");
         }
         String invitation = token == null ? "" : token;
         Await.membership(request, steps -> membership.join(member, invitation, request.has(DROP_DATA), steps));

@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.text.Normalizer;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.formation.ConfiguredPeers;
 import org.trestle.cluster.pki.ClusterSecret;
+import org.trestle.runtime.console.SecretFileParser;
+import org.trestle.runtime.shell.ConsoleException;
 
 /**
  * The file that {@code trestle.cluster.secret-file} names. All of its lines count, because the first line of a key file is
@@ -24,30 +24,26 @@ public record ClusterSecretFile(Path path) implements ConfiguredPeers.SecretSour
     private static final int MIN_LENGTH = 16;
 
     private static final int MAX_BYTES = 64 << 10;
-    private static final Pattern COMMENT = Pattern.compile("#+(\\s.*)?");
-    private static final Pattern INVISIBLE = Pattern.compile("[\\p{Z}\\p{Cc}\\p{Cf}]");
-    private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{.*}}|\\$\\{.*}|\\$ANSIBLE_VAULT;.*");
     private static final String REMEDY = ". Create it with \"openssl rand -hex 32\", and give every node the same file";
 
     @Override
     public ClusterSecret read() throws IOException {
         byte[] bytes = readBytes();
-        String text = TextDecoder.decode(bytes)
-                .lines()
-                .filter(line -> !COMMENT.matcher(TextDecoder.trim(line)).matches())
-                .map(line -> INVISIBLE.matcher(line).replaceAll(""))
-                .collect(Collectors.joining());
-        boolean isText = TextDecoder.isFullyDecoded(text);
+
         if (bytes.length > MAX_BYTES) {
             throw invalid("is larger than " + (MAX_BYTES >> 10) + " KiB" + REMEDY);
         }
+        String text;
+        try {
+            text = SecretFileParser.allLines(bytes, "secret", "the file");
+        } catch (ConsoleException refused) {
+            throw invalid("cannot be used: " + refused.getMessage() + REMEDY);
+        }
+        boolean isText = TextDecoder.isFullyDecoded(text);
         if ((isText ? text.length() : bytes.length) < MIN_LENGTH) {
             throw invalid("has fewer than " + MIN_LENGTH + " characters" + REMEDY);
         }
-        if (PLACEHOLDER.matcher(text).matches()) {
-            throw invalid(
-                    "holds a template or an encrypted vault instead of the secret. Correct the step that installs it");
-        }
+
         return new ClusterSecret(
                 isText ? Normalizer.normalize(text, Normalizer.Form.NFC).getBytes(StandardCharsets.UTF_8) : bytes);
     }

@@ -19,6 +19,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.csv.SecretPlaceholders;
 import org.trestle.cluster.api.Placement;
 
 /**
@@ -93,6 +94,7 @@ public final class Options {
         if (text.isBlank()) {
             throw invalid(name, value(name), "a non-empty string");
         }
+        refusePlaceholder(name, text);
         return text;
     }
 
@@ -207,10 +209,24 @@ public final class Options {
     }
 
     public <T> List<T> list(String name, String expected, Function<String, T> read) throws ConfigurationException {
+        for (String item : this.<List<String>>read(name, expected, () -> config.getStringList(name))) {
+            refusePlaceholder(name, item);
+            // An item can have the form name:password or name=secret.
+            refusePlaceholder(name, item.replaceFirst("^[^:=]*[:=]", ""));
+        }
         return this.<List<T>>read(
                 name,
                 expected,
                 () -> config.getStringList(name).stream().map(read).toList());
+    }
+
+    private void refusePlaceholder(String name, String text) throws ConfigurationException {
+        String placeholder = SECRETS.contains(name)
+                ? SecretPlaceholders.describe(text.strip().lines().findFirst().orElse(""))
+                : null;
+        if (placeholder != null) {
+            throw invalid(name, "a secret, but found " + placeholder);
+        }
     }
 
     public ConfigurationException invalid(String name, String expected) {
