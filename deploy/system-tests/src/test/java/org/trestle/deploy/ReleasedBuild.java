@@ -20,9 +20,10 @@ enum ReleasedBuild {
     V0_2_0("f69d8dc0"),
     V0_3_0("69846306"),
     V1_0_0("6b32529a"),
-    V1_1_0("a3c45704");
+    V1_1_0("a3c45704"),
+    V1_2_0("ccea2428");
 
-    static final ReleasedBuild LAST = V1_1_0;
+    static final ReleasedBuild LAST = V1_2_0;
 
     private final String commit;
 

@@ -45,7 +45,7 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    /** Shortly before the invitations in the data of feature levels 6 and 7 expire. */
+    /** Shortly before the invitations in the data of feature levels 6 to 8 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
     private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
@@ -222,7 +222,6 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void featureLevelSeven() throws Exception {
         open("data-a3c45704.tar.gz");
         ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
@@ -234,6 +233,10 @@ final class ReleasedDataIT {
             assertOutputContains(nodes.get(0), "xmpp invite list", "a5e6b76bf0ed", "newcomer@trestle.test");
         }
         hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "a3c45704");
+        theReleasedConnectorConfigurationWorks();
+    }
+
+    private void theReleasedConnectorConfigurationWorks() throws Exception {
         try (ConnectorProcess connector = new ConnectorProcess(directory)) {
             connector.start();
             TestComponent.connect(
@@ -245,7 +248,6 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void theBackupOfFeatureLevelSevenIsRestored() throws Exception {
         NodeProcess node = restore("data-a3c45704.tar.gz");
         new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
@@ -279,12 +281,63 @@ final class ReleasedDataIT {
                 "\"reason\":\"left\"");
     }
 
+    @Test
+    @Tag("selection")
+    void featureLevelEight() throws Exception {
+        open("data-ccea2428.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelEight(node);
+        }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "a92e024e9b7b", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "ccea2428");
+        for (String file : List.of("settings-1.2.conf", "export-1.2.conf")) {
+            assertContains(
+                    Shell.run(
+                            NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
+                            "settings",
+                            "apply",
+                            directory.resolve(file).toString(),
+                            "--json",
+                            "--node",
+                            nodes.get(0).directory().toString()),
+                    "\"changed\":false");
+        }
+        theReleasedConnectorConfigurationWorks();
+    }
+
+    @Test
+    @Tag("selection")
+    void theBackupOfFeatureLevelEightIsRestored() throws Exception {
+        NodeProcess node = restore("data-ccea2428.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelEight(node);
+    }
+
     private void hasTheSettingsOfLevelSix(NodeProcess node) throws Exception {
         hasTheGroupsAndPolicies(node, "-Eso3q7O05If8lJ2ZMz0cw", "1deXZXwxI6VAiKj5Ab1");
     }
 
     private void hasTheSettingsOfLevelSeven(NodeProcess node) throws Exception {
         hasTheGroupsAndPolicies(node, "lkrxOvAuPhvSWiyq8b0Hzw", "WxHF7zDrtjbC9jSoAb1");
+        hasTheGuestAndCallSettings(node, "bkscxK_NYo6ZZ9RLCbM7MQ");
+    }
+
+    private void hasTheSettingsOfLevelEight(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "eC0IGZmna3HC_n_QIgE0wA", "PdDqO86PtnQVtSJxAb1");
+        hasTheGuestAndCallSettings(node, "xXleHuyqlf-ZQPoaNcINVw");
+        assertOutputContains(node, "space show 4004", "Rückblick", "bob@trestle.test");
+        assertOutputContains(node, "turn credentials list", "gateway");
+        assertOutputContains(
+                node,
+                "xmpp callbridge list --show-secrets",
+                Files.readString(directory.resolve("cb9.secret")).strip());
+    }
+
+    private static void hasTheGuestAndCallSettings(NodeProcess node, String spaceSecret) {
         assertOutputContains(node, "xmpp group show Everybody", "admin@", "alice@", "bob@", "carol@");
         assertOutputContains(node, "xmpp room show helpdesk@conference.trestle.test", "Hilfe-Süd", "persistent");
         assertOutputContains(node, "xmpp reach list", "guests may reach helpdesk@conference.trestle.test");
@@ -295,7 +348,7 @@ final class ReleasedDataIT {
                 "space show 9009",
                 "bob@trestle.test",
                 "Users skip waiting : true",
-                "/join/9009?secret=bkscxK_NYo6ZZ9RLCbM7MQ");
+                "/join/9009?secret=" + spaceSecret);
     }
 
     private void hasTheGroupsAndPolicies(NodeProcess node, String spaceSecret, String componentSecret)

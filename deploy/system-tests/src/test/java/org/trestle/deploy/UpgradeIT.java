@@ -60,6 +60,12 @@ final class UpgradeIT {
 
     @Test
     @Tag("extended")
+    void rollingUpgradeFrom110LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
+        rollingUpgradeLosesNothing(ReleasedBuild.V1_1_0);
+    }
+
+    @Test
+    @Tag("extended")
     void rollingUpgradeFrom100LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
         rollingUpgradeLosesNothing(ReleasedBuild.V1_0_0);
     }
