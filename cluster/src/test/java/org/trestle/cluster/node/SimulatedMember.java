@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -40,10 +41,9 @@ import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.log.LogStatus;
-import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
-import org.trestle.cluster.sim.MemoryEngine;
-import org.trestle.cluster.sim.OrderedLog;
+import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
@@ -56,30 +56,21 @@ import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.SuspendableTransport;
 
 /**
- * A cluster member for simulations, with the real state machine, failure detection, bus and RPC on the in-memory engine.
+ * A cluster member for simulations, with the real state machine, failure detection, bus and RPC.
  * It is assembled as in {@link LocalClusterMember}, without certificates and without the procedures to join and leave.
  */
 public final class SimulatedMember implements Cluster {
-    /** The engine retries a command indefinitely, and {@link OrderedLog} applies the timeout. */
-    private static final LogTuning ENGINE_TUNING = new LogTuning(
-            LogTuning.LAN.election(),
-            LogTuning.LAN.heartbeatInterval(),
-            Duration.ofMillis(250),
-            Duration.ofHours(1),
-            1 << 26);
 
     private static final long STATE_LIMIT_BYTES = 1 << 28;
 
     /**
      * The process in which a member runs.
      *
-     * @param raft the transport of the log
      * @param level the feature level that the member announces, or 0 for that of this release
      */
     public record Environment(
             MemberRecord record,
             PeerTransport transport,
-            PeerTransport raft,
             EventLoop loop,
             EventLoop control,
             Executor files,
@@ -87,6 +78,12 @@ public final class SimulatedMember implements Cluster {
             MeterRegistry metrics,
             int level,
             Placement placement) {}
+
+    /** Opens the log of a member, which must exchange no messages while it is suspended. */
+    public interface LogOpener {
+        ReplicatedLog open(
+                ReplicatedLogFactory.Start start, StateMachine state, BooleanSupplier isSuspended, Timers timers);
+    }
 
     private final Environment environment;
     private final ClusterState state = new ClusterState();
@@ -96,7 +93,7 @@ public final class SimulatedMember implements Cluster {
     private final Tables tables;
     private final ClusterSessionDirectory directory;
     private final StandbySelector standbys;
-    private final OrderedLog log;
+    private final ReplicatedLog log;
     private final NodeUpAnnouncer announcer;
     private final Liveness liveness;
     private final DiskStallHandler diskStalls;
@@ -105,12 +102,11 @@ public final class SimulatedMember implements Cluster {
     private final UnacknowledgedFrameStore held;
     private final ClockSynchronizer time;
     private final RaftSuspension raftSuspension = new RaftSuspension();
-    private boolean isPassingLeadership;
 
     /** Opens the member's log. Must be called on its control thread. */
     public SimulatedMember(
             Environment environment,
-            MemoryEngine engine,
+            LogOpener engine,
             ReplicatedLogFactory.Start start,
             CommittedStoreWriteSink records) {
         this.environment = environment;
@@ -123,17 +119,7 @@ public final class SimulatedMember implements Cluster {
         tables = new StateMachineTables(state, this::log, barrier);
         directory = new StateMachineSessionDirectory(state, this::log, this::self, barrier);
         standbys = new StandbySelector(state, tables, this::self);
-        PeerTransport raft = new SuspendableTransport(environment.raft, raftSuspension::isOn);
-        log = new OrderedLog(
-                engine.open(self(), data, start, raft, state, ENGINE_TUNING, controlTimers)
-                        .toCompletableFuture()
-                        .join(),
-                controlTimers,
-                environment.control,
-                LogTuning.LAN.submit());
-        if (environment.placement.witness()) {
-            log.onChange(status -> passLeadershipOn());
-        }
+        log = engine.open(start, state, raftSuspension::isOn, controlTimers);
         RaftMemberEpochView members = new RaftMemberEpochView(self(), log, state);
         announcer = new NodeUpAnnouncer(
                 new MemberCommandSubmitter(this::log),
@@ -150,6 +136,14 @@ public final class SimulatedMember implements Cluster {
                 controlTimers,
                 environment.control,
                 environment.loop);
+        log.setTopology(new SiteTopology(
+                self(),
+                environment.placement,
+                state,
+                new Sites(tables),
+                standbys,
+                liveness::roundTrip,
+                liveness::appliedBy));
         diskStalls = new DiskStallHandler(
                 transport.control(), log, liveness, environment.timers, raftSuspension.newSwitch());
         brokenLinks = new BrokenLinkHandler(
@@ -199,17 +193,6 @@ public final class SimulatedMember implements Cluster {
                 .toList();
     }
 
-    /** A witness leads only until another member has its newest entries, as with Atomix. */
-    private void passLeadershipOn() {
-        if (!isPassingLeadership && log.status().leading()) {
-            isPassingLeadership = true;
-            environment.control.execute(() -> log.transferLeadership().whenComplete((done, failure) -> {
-                isPassingLeadership = false;
-                passLeadershipOn();
-            }));
-        }
-    }
-
     private @Nullable Change memberRows() {
         if (environment.level == 0) {
             return state.memberRowsChange(self(), STATE_LIMIT_BYTES, environment.placement);
@@ -239,7 +222,7 @@ public final class SimulatedMember implements Cluster {
         }
     }
 
-    public OrderedLog log() {
+    public ReplicatedLog log() {
         return log;
     }
 

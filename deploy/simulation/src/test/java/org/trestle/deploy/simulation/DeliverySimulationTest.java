@@ -9,11 +9,14 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.trestle.deploy.simulation.cluster.Engine;
 import org.trestle.deploy.simulation.loader.Defect;
 
 /** Runs the delivery simulation, for fixed seeds, and checks that it is reproducible and can fail. */
 class DeliverySimulationTest {
     private static final int FIXED_SEEDS = 2 * Theme.PERIOD;
+
+    /** The last of these runs on the production engine. */
     private static final int REPLAYED_SEEDS = 3;
 
     private static Simulator simulator;
@@ -36,6 +39,7 @@ class DeliverySimulationTest {
 
     @Test
     void aSeedReplaysExactlyWhateverRanBefore() throws ReflectiveOperationException {
+        assertEquals(Engine.PRODUCTION, Engine.of(REPLAYED_SEEDS));
         assertReplays(simulator, REPLAYED_SEEDS);
     }
 

@@ -362,7 +362,7 @@ final class Faults {
             case CLUSTER_PAUSE -> pauseCluster(node, end);
             case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
-                if (node.member().log().status().leading()) {
+                if (node.isLeader()) {
                     slowLeaders.add(new Outage(
                             node.toString(),
                             node.placement().site(),
@@ -370,18 +370,18 @@ final class Faults {
                             beginMicros,
                             beginMicros + 1_000L * millis));
                 }
-                node.transport().delayDisk(world.between(10, 200));
-                later(millis, () -> node.transport().delayDisk(Duration.ZERO), end);
+                node.log().delayDisk(world.between(10, 200));
+                later(millis, () -> node.log().delayDisk(Duration.ZERO), end);
             }
             case STALLED_DISK -> stallDisk(node, millis, end);
             case FAILED_DISK -> {
                 // A node whose log cannot be written halts.
-                node.transport().delayDisk(Duration.ofMillis(250));
+                node.log().delayDisk(Duration.ofMillis(250));
                 world.after(0, 200, () -> crash(node, node::kill, millis, end));
             }
             case TIMED_OUT_COMMITS -> {
                 Duration delay = world.between(4_500, 7_000);
-                node.host().control().execute(() -> node.member().log().hold(delay));
+                node.log().holdCommands(delay);
                 later((int) delay.toMillis(), () -> {}, end);
             }
             case BUSY_LOOPS -> overload(node, millis, end);
@@ -608,16 +608,11 @@ final class Faults {
     }
 
     private void stallDisk(SimNode node, int millis, Runnable end) {
-        node.transport().delayDisk(Duration.ofMillis(millis));
-        node.host().control().execute(() -> node.member().log().hold(Duration.ofMillis(millis)));
+        node.log().stallDisk(Duration.ofMillis(millis));
         for (int at = 1_000; at < millis; at += 500) {
             world.after(at, at, () -> node.member().diskCondition(DiskCondition.STALLED));
         }
-        Runnable repair = () -> {
-            node.transport().delayDisk(Duration.ZERO);
-            node.member().diskCondition(DiskCondition.HEALTHY);
-        };
-        later(millis, repair, end);
+        later(millis, () -> node.member().diskCondition(DiskCondition.HEALTHY), end);
     }
 
     private void overload(SimNode node, int millis, Runnable end) {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
+import org.trestle.deploy.simulation.cluster.Engine;
 import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
@@ -45,8 +46,8 @@ final class Scenario {
         public Outcome run(long seed, String defect, @Nullable Consumer<String> trace) {
             World world = World.begin(seed, trace, defect);
             Patches.reset();
-            Scenario scenario = new Scenario(world, Theme.of(seed));
-            try {
+            Scenario scenario = new Scenario(world, Theme.of(seed), Engine.of(seed));
+            try (world) {
                 scenario.run();
             } catch (RuntimeException failure) {
                 world.fail("the scenario", failure);
@@ -69,7 +70,7 @@ final class Scenario {
     private final List<String> injected = new ArrayList<>();
     private final Map<String, Integer> excuses = new TreeMap<>();
 
-    private Scenario(World world, Theme theme) {
+    private Scenario(World world, Theme theme, Engine engine) {
         this.theme = theme;
         this.world = world;
         this.history = new History(world);
@@ -79,7 +80,9 @@ final class Scenario {
                 "node",
                 world.chance(theme.sitesPercent())
                         ? Layout.twoSites(world)
-                        : Layout.unlabeled(world.chance(20) ? 5 : 3));
+                        : Layout.unlabeled(world.chance(20) ? 5 : 3),
+                engine);
+        injected.add(engine + "_ENGINE");
     }
 
     private void run() {

@@ -27,6 +27,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.raft.ProductionLog;
 import org.trestle.cluster.sim.MemoryEngine;
 import org.trestle.deploy.simulation.runtime.SimChannel;
 import org.trestle.deploy.simulation.runtime.SimFabric;
@@ -54,7 +55,8 @@ public final class SimCluster implements RemoteServerDialer {
 
     final World world;
     final SimFabric fabric;
-    final MemoryEngine engine;
+    private final Engine engine;
+    private final MemoryEngine standIn;
     final ArchiveModel archives;
     private final String domain;
     private final Layout layout;
@@ -71,14 +73,19 @@ public final class SimCluster implements RemoteServerDialer {
     private LinkObserver links;
     private SimCluster remote = this;
 
-    /** @param prefix the name of the nodes, without their numbers */
     public SimCluster(World world, String domain, String prefix, Layout layout) {
+        this(world, domain, prefix, layout, Engine.STAND_IN);
+    }
+
+    /** @param prefix the name of the nodes, without their numbers */
+    public SimCluster(World world, String domain, String prefix, Layout layout, Engine engine) {
+        this.engine = engine;
         this.layout = layout;
         this.world = world;
         this.domain = domain;
         fabric = new SimFabric(world);
-        engine = new MemoryEngine(world.random().nextLong());
-        engine.compactAfter(Integer.MAX_VALUE);
+        standIn = new MemoryEngine(world.random().nextLong());
+        standIn.compactAfter(Integer.MAX_VALUE);
         archives = new ArchiveModel(world);
         links = new LinkObserver(world);
         for (Placement placement : layout.placements()) {
@@ -88,6 +95,13 @@ public final class SimCluster implements RemoteServerDialer {
             fabric.locate(member.id(), placement.site());
         }
         nodes = members.stream().filter(member -> !member.placement().witness()).toList();
+    }
+
+    /** Returns the log for the node's new process. */
+    NodeLog newLog(SimNode node) {
+        return engine == Engine.PRODUCTION
+                ? new ProductionLog(world, node.host(), node.transport())
+                : new StandInLog(world, standIn, node);
     }
 
     /** Lets the two clusters find each other. */

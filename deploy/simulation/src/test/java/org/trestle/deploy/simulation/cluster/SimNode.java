@@ -64,6 +64,7 @@ public final class SimNode {
     private final InetAddress address;
     private final List<SimSocket> sockets = new ArrayList<>();
     private int level;
+    private boolean isLeader;
     private boolean stopping;
     private boolean poweredOff;
     private Duration clockJump = Duration.ZERO;
@@ -71,6 +72,7 @@ public final class SimNode {
     private ClusterClock timers;
     private SimHost host;
     private SimTransport transport;
+    private NodeLog log;
     private MeterRegistry registry;
     private SimulatedMember member;
     private StandbyObserver standby;
@@ -101,6 +103,7 @@ public final class SimNode {
         host = new SimHost(world, record.name(), 1 + drift);
         host.stepWallClock(clockJump);
         transport = cluster.fabric.open(id(), host);
+        log = cluster.newLog(this);
         server = null;
         stopping = false;
         poweredOff = false;
@@ -114,17 +117,8 @@ public final class SimNode {
             CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
             member = new SimulatedMember(
                     new SimulatedMember.Environment(
-                            record,
-                            transport,
-                            transport.raft(),
-                            loop,
-                            host.control(),
-                            host.worker(),
-                            timers,
-                            registry,
-                            level,
-                            placement),
-                    cluster.engine,
+                            record, transport, loop, host.control(), host.worker(), timers, registry, level, placement),
+                    log,
                     mode,
                     records);
             member.state().onNodes(new MemberStatusListener() {
@@ -163,10 +157,10 @@ public final class SimNode {
     }
 
     private void traceLeadership() {
-        boolean[] leads = {false};
+        isLeader = false;
         member.log().onChange(status -> {
-            if (status.leading() != leads[0]) {
-                leads[0] = status.leading();
+            if (status.leading() != isLeader) {
+                isLeader = status.leading();
                 world.trace(() -> this + (status.leading() ? " becomes" : " is no longer") + " the leader");
             }
         });
@@ -197,6 +191,7 @@ public final class SimNode {
         cluster.failed(this);
         saveTime();
         host.kill();
+        log.abandon(false);
         transport.exit();
         sockets.forEach(SimSocket::close);
         sockets.clear();
@@ -208,6 +203,7 @@ public final class SimNode {
         poweredOff = true;
         saveTime();
         host.kill();
+        log.abandon(true);
         transport.resetConnections();
         sockets.forEach(SimSocket::vanish);
         sockets.clear();
@@ -253,6 +249,7 @@ public final class SimNode {
     public void drain(boolean on) {
         XmppServer running = server.server();
         host.worker().execute(() -> running.drainNode(on ? new OtherNodes() : null));
+        host.control().execute(() -> member.log().avoidLeadership(on));
     }
 
     private static final class OtherNodes implements RedirectTargets {
@@ -317,6 +314,10 @@ public final class SimNode {
         return used;
     }
 
+    public boolean isLeader() {
+        return isLeader;
+    }
+
     public NodeId id() {
         return record.id();
     }
@@ -335,6 +336,10 @@ public final class SimNode {
 
     public SimTransport transport() {
         return transport;
+    }
+
+    public NodeLog log() {
+        return log;
     }
 
     public SimulatedMember member() {

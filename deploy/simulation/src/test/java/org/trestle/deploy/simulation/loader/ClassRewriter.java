@@ -35,13 +35,24 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
             "java/util/Map.copyOf",
             "org/slf4j/LoggerFactory.getLogger");
     private static final Map<String, String> SUBCLASSES = Map.of(
-            "java/security/SecureRandom", SUBSTITUTES + "$SeededRandom",
-            "java/util/concurrent/ThreadPoolExecutor", SUBSTITUTES + "$Pool");
+            "java/security/SecureRandom",
+            SUBSTITUTES + "$SeededRandom",
+            "java/lang/Thread",
+            SUBSTITUTES + "$WorkerThread",
+            "java/util/concurrent/ThreadPoolExecutor",
+            SUBSTITUTES + "$Pool");
+
+    private static final Map<String, String> ATOMIX_SUBCLASSES = Map.of(
+            "java/util/Random",
+            SUBSTITUTES + "$ElectionRandom",
+            "io/atomix/utils/concurrent/SingleThreadContext",
+            "org/trestle/cluster/raft/HostedThreadContext");
 
     private final Set<Record> unapplied = new HashSet<>();
     private String type = "";
     private List<Patches.Patch> patches = List.of();
     private List<CallPatches.Patch> callPatches = List.of();
+    private Map<String, String> subclasses = SUBCLASSES;
     private boolean needsHashCode;
 
     private ClassRewriter(ClassWriter writer) {
@@ -65,7 +76,9 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
         callPatches = CallPatches.of(name.substring(name.lastIndexOf('/') + 1));
         unapplied.addAll(patches);
         unapplied.addAll(callPatches);
-        needsHashCode = (access & ACC_INTERFACE) == 0 && parent.equals(OBJECT);
+        boolean isAtomix = name.startsWith("io/atomix/");
+        subclasses = isAtomix ? ATOMIX_SUBCLASSES : SUBCLASSES;
+        needsHashCode = !isAtomix && (access & ACC_INTERFACE) == 0 && parent.equals(OBJECT);
         super.visit(version, access, name, signature, parent, interfaces);
     }
 
@@ -116,7 +129,7 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
 
         @Override
         public void visitTypeInsn(int opcode, String name) {
-            super.visitTypeInsn(opcode, opcode == NEW ? SUBCLASSES.getOrDefault(name, name) : name);
+            super.visitTypeInsn(opcode, opcode == NEW ? subclasses.getOrDefault(name, name) : name);
         }
 
         @Override
@@ -137,7 +150,7 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
                 String withReceiver = "(L" + owner + ";" + descriptor.substring(1);
                 super.visitMethodInsn(INVOKESTATIC, SUBSTITUTES, name, withReceiver, false);
             } else {
-                String target = name.equals("<init>") ? SUBCLASSES.getOrDefault(owner, owner) : owner;
+                String target = name.equals("<init>") ? subclasses.getOrDefault(owner, owner) : owner;
                 super.visitMethodInsn(opcode, target, name, descriptor, isInterface);
             }
         }

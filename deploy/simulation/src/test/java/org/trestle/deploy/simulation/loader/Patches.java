@@ -1,15 +1,21 @@
 package org.trestle.deploy.simulation.loader;
 
+import io.atomix.protocols.raft.protocol.CommandRequest;
 import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.raft.HostedThreadContext;
+import org.trestle.cluster.transport.PeerException;
+import org.trestle.deploy.simulation.runtime.SimHost;
 import org.trestle.deploy.simulation.runtime.Substitutes;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.protocol.stanza.Iq;
@@ -50,7 +56,18 @@ public final class Patches {
     /** The file of unacknowledged frames of each node. */
     private static final Map<String, Object> SAVED_FRAMES = new HashMap<>();
 
+    /** The processes whose commands do not reach the leader of the production engine. */
+    private static final Set<SimHost> LOSING_COMMANDS = new HashSet<>();
+
     private static final List<Patch> ALL = List.of(
+            always("ThreadModel$1", "factory", logger -> HostedThreadContext.factory()),
+            new Patch(
+                    "RaftMessageSender",
+                    "request",
+                    null,
+                    Patches::isLostCommand,
+                    command -> CompletableFuture.failedFuture(new PeerException(PeerException.Kind.TIMEOUT, "lost")),
+                    null),
             always("KeyDerivation", "saltedPassword", salt -> salt),
             always("StoreWorker", "receive", NOTHING),
             always("UnacknowledgedFrameStore", "write", frames -> SAVED_FRAMES.put(node(), frames)),
@@ -132,6 +149,17 @@ public final class Patches {
         return new Patch(type, method, defect, any -> true, body, null);
     }
 
+    /** Loses the commands that a process sends to the leader of the production engine, until the result is run. */
+    public static Runnable loseCommandsOf(SimHost host) {
+        LOSING_COMMANDS.add(host);
+        return () -> LOSING_COMMANDS.remove(host);
+    }
+
+    private static boolean isLostCommand(Object message) {
+        return message instanceof CommandRequest
+                && LOSING_COMMANDS.contains(World.current().loop().host());
+    }
+
     private static boolean wasSent(Object queueEntry) {
         return (boolean) CallPatches.field(queueEntry, "wasSent");
     }
@@ -148,6 +176,7 @@ public final class Patches {
     /** Forgets the files of the previous run, and disables the defects. */
     public static void reset() {
         SAVED_FRAMES.clear();
+        LOSING_COMMANDS.clear();
         defectsEnabled = false;
     }
 
@@ -166,7 +195,7 @@ public final class Patches {
 
     public static boolean isActive(int number, Object argument) {
         Defect defect = ALL.get(number).defect;
-        return defect == null || (isInjected(defect) && ALL.get(number).applies.test(argument));
+        return (defect == null || isInjected(defect)) && ALL.get(number).applies.test(argument);
     }
 
     static boolean isInjected(Defect defect) {

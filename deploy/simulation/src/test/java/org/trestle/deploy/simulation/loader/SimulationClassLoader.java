@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Loads the server and the simulation a second time, rewritten by {@link ClassRewriter}. */
+/** Loads the server, Atomix and the simulation a second time, rewritten by {@link ClassRewriter}. */
 public final class SimulationClassLoader extends ClassLoader {
     private final Set<String> shared;
 
@@ -18,7 +18,7 @@ public final class SimulationClassLoader extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith("org.trestle.") || shared.contains(name)) {
+        if (!(name.startsWith("org.trestle.") || name.startsWith("io.atomix.")) || shared.contains(name)) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {

@@ -20,6 +20,8 @@ public final class SimHost {
     private final List<SimLoop> loops = new ArrayList<>();
     private final ConnectionPlacement placement;
     private final SimLoop control;
+    private final SimLoop raft;
+    private final SimLoop applier;
     private final SimLoop worker;
     private final SimLoop group;
     private final long originNanos;
@@ -40,6 +42,8 @@ public final class SimHost {
         }
         placement = new ConnectionPlacement(loops, this::nanos);
         control = new SimLoop(world, this, "control");
+        raft = new SimLoop(world, this, "raft");
+        applier = new SimLoop(world, this, "apply");
         worker = new SimLoop(world, this, "worker");
         group = new SimLoop(world, this, "group") {
             @Override
@@ -77,9 +81,19 @@ public final class SimHost {
         return group;
     }
 
-    /** Returns the thread of Raft and of failure detection. */
+    /** Returns the thread of failure detection, on which the in-memory Raft engine runs too. */
     public SimLoop control() {
         return control;
+    }
+
+    /** Returns the thread on which the production engine appends entries. */
+    public SimLoop raft() {
+        return raft;
+    }
+
+    /** Returns the thread on which the production engine applies entries. */
+    public SimLoop applier() {
+        return applier;
     }
 
     /** Returns the thread that stands in for all thread pools. */
@@ -109,6 +123,8 @@ public final class SimHost {
         paused = on;
         loops.forEach(SimLoop::wake);
         control.wake();
+        raft.wake();
+        applier.wake();
         worker.wake();
     }
 

@@ -17,6 +17,7 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.trestle.base.loop.MonitoredLoop;
 import org.trestle.base.time.Timers;
 
@@ -38,6 +39,7 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
     private final Runnable iteration = this::iterate;
     private long maxDelayNanos = IDLE_DELAY_NANOS;
     private boolean awake;
+    private long blockedUntilNanos;
     private long handOffs;
 
     SimLoop(World world, SimHost host, String name) {
@@ -96,20 +98,38 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
         wake();
     }
 
-    /** Runs a task on this thread at once. Must be called outside all processes. */
+    /** Runs a task on this thread at once. */
     public void runNow(Runnable task) {
+        SimLoop caller = world.loop();
         world.enter(this);
         try {
             task.run();
         } finally {
-            world.enter(null);
+            world.enter(caller);
         }
+    }
+
+    /** Runs queued tasks at once until the condition holds, for a caller that would wait for this thread. */
+    public void runUntil(BooleanSupplier condition) {
+        while (!condition.getAsBoolean()) {
+            runNow(tasks.remove());
+        }
+    }
+
+    /** Delays the later tasks and input, as a blocking call does. */
+    public void block(long nanos) {
+        blockedUntilNanos = Math.max(blockedUntilNanos, world.nanos() + nanos);
+    }
+
+    private long blockedNanos() {
+        return Math.max(0, blockedUntilNanos - world.nanos());
     }
 
     void wake() {
         if (!awake && host.isRunning() && !(input.isEmpty() && tasks.isEmpty())) {
             awake = true;
-            world.timers().after(Duration.ofNanos(world.random().nextLong(maxDelayNanos)), iteration);
+            world.timers()
+                    .after(Duration.ofNanos(blockedNanos() + world.random().nextLong(maxDelayNanos)), iteration);
         }
     }
 
@@ -125,7 +145,7 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
     }
 
     private void run(Queue<Runnable> queue, int limit) {
-        for (int i = 0; i < limit && !queue.isEmpty() && !host.isDead(); i++) {
+        for (int i = 0; i < limit && !queue.isEmpty() && !host.isDead() && blockedNanos() == 0; i++) {
             try {
                 queue.remove().run();
             } catch (RuntimeException failure) {
@@ -135,21 +155,32 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
     }
 
     private final class ScheduledTask extends DefaultPromise<Object> implements ScheduledFuture<Object> {
-        private final long dueNanos;
-        private final Timers.Timer timer;
+        private final Runnable task;
+        private final long periodNanos;
+        private long dueNanos;
+        private Timers.Timer timer;
 
-        ScheduledTask(Runnable task, long delayNanos) {
+        /** @param periodNanos the time between two runs, or zero if the task runs once */
+        ScheduledTask(Runnable task, long delayNanos, long periodNanos) {
             super(SimLoop.this);
+            this.task = task;
+            this.periodNanos = periodNanos;
+            runAfter(delayNanos);
+        }
+
+        private void runAfter(long delayNanos) {
             dueNanos = host.nanos() + delayNanos;
-            timer = world.timers()
-                    .after(
-                            host.trueDuration(delayNanos),
-                            () -> execute(() -> {
-                                if (setUncancellable()) {
-                                    task.run();
-                                    trySuccess(null);
-                                }
-                            }));
+            timer = world.timers().after(host.trueDuration(delayNanos), () -> execute(this::run));
+        }
+
+        private void run() {
+            if (periodNanos > 0 && !isCancelled()) {
+                runAfter(periodNanos);
+                task.run();
+            } else if (setUncancellable()) {
+                task.run();
+                trySuccess(null);
+            }
         }
 
         @Override
@@ -171,7 +202,12 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-        return new ScheduledTask(task, unit.toNanos(delay));
+        return new ScheduledTask(task, unit.toNanos(delay), 0);
+    }
+
+    @Override
+    public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, long delay, long period, TimeUnit unit) {
+        return new ScheduledTask(task, unit.toNanos(delay), unit.toNanos(period));
     }
 
     @Override

@@ -30,11 +30,12 @@ import org.trestle.cluster.transport.PeerTransport;
 /** The cluster port of one process, on a {@link SimFabric}. */
 public final class SimTransport implements PeerTransport {
     private static final int CONTROL_LANE = 0;
-    private static final int RAFT_LANE = 1;
+    private static final int STAND_IN_LANE = 1;
     private static final int CONTROL_BULK_LANE = 2;
+    private static final int LOG_LANE = 3;
 
     /** The lanes from this number on belong to the event loops. */
-    private static final int FIRST_LOOP_LANE = 3;
+    private static final int FIRST_LOOP_LANE = 4;
 
     /** This is less than a real MTU, because the workload's stanzas are short, and messages do not share packets here. */
     private static final int LARGE_PACKET_BYTES = 600;
@@ -53,7 +54,7 @@ public final class SimTransport implements PeerTransport {
         final Map<String, BiConsumer<NodeId, ByteBuf>> receivers = new HashMap<>();
         final Map<NodeId, Peer> peers = new LinkedHashMap<>();
         final List<Consumer<NodeId>> refusalListeners = new ArrayList<>();
-        long diskDelayNanos;
+        long standInDelayNanos;
         long frames;
         boolean refuses;
     }
@@ -85,14 +86,19 @@ public final class SimTransport implements PeerTransport {
         return new SimTransport(world, fabric, self, host, port, CONTROL_LANE);
     }
 
-    /** Returns the view for the log, whose messages wait for the disk. */
-    public PeerTransport raft() {
-        return new SimTransport(world, fabric, self, host, port, RAFT_LANE);
+    @Override
+    public PeerTransport logPlane() {
+        return new SimTransport(world, fabric, self, host, port, LOG_LANE);
     }
 
-    /** Delays the Raft messages to this node, as a slow disk does. The node then also applies entries late. */
-    public void delayDisk(Duration delay) {
-        port.diskDelayNanos = delay.toNanos();
+    /** Returns the view for all messages of the in-memory Raft engine. */
+    public PeerTransport standIn() {
+        return new SimTransport(world, fabric, self, host, port, STAND_IN_LANE);
+    }
+
+    /** Delays the messages of the in-memory Raft engine to this node. */
+    public void delayStandIn(Duration delay) {
+        port.standInDelayNanos = delay.toNanos();
     }
 
     /** Loses some of the messages in flight from this node, as when its connections break and are opened again. */
@@ -145,6 +151,9 @@ public final class SimTransport implements PeerTransport {
     }
 
     private SimLoop thread(int lane) {
+        if (lane == LOG_LANE) {
+            return host.raft();
+        }
         return lane < FIRST_LOOP_LANE ? host.control() : host.loops().get(lane - FIRST_LOOP_LANE);
     }
 
@@ -155,7 +164,7 @@ public final class SimTransport implements PeerTransport {
 
     private void carry(SimTransport to, int lane, byte @Nullable [] body, Runnable handler) {
         port.frames += lane >= FIRST_LOOP_LANE ? 1 : 0;
-        long delay = lane == RAFT_LANE ? to.port.diskDelayNanos : 0;
+        long delay = lane == STAND_IN_LANE ? to.port.standInDelayNanos : 0;
         Runnable packet = () -> to.thread(lane).receive(() -> {
             Peer sender = to.peer(self);
             sender.heardNanos = to.host.nanos();
@@ -163,7 +172,7 @@ public final class SimTransport implements PeerTransport {
             handler.run();
         });
         // The in-memory engine has no connection for its heartbeats, so the size of its messages must not stop them.
-        boolean isLarge = lane != RAFT_LANE && body != null && body.length > LARGE_PACKET_BYTES;
+        boolean isLarge = lane != STAND_IN_LANE && body != null && body.length > LARGE_PACKET_BYTES;
         peer(to.self).wires[lane].send(delay, isLarge ? (SimWire.LargePacket) packet::run : packet);
     }
 

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -48,6 +49,30 @@ public final class Substitutes {
             return StackWalker.getInstance()
                     .walk(frames -> frames.limit(8)
                             .anyMatch(frame -> frame.getMethodName().equals("<clinit>")));
+        }
+    }
+
+    /** Replaces the generator with which Atomix chooses its election timeouts. */
+    public static final class ElectionRandom extends Random {
+        private static final long serialVersionUID = 1;
+
+        public ElectionRandom() {
+            super(World.current().random().nextLong());
+        }
+    }
+
+    /** Runs its task on the worker thread of the calling process. */
+    public static final class WorkerThread extends Thread {
+        private final Runnable task;
+
+        public WorkerThread(Runnable task, String name) {
+            super(name);
+            this.task = task;
+        }
+
+        @Override
+        public synchronized void start() {
+            thread().host().worker().execute(task);
         }
     }
 

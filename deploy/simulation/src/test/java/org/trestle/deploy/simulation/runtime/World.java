@@ -1,5 +1,9 @@
 package org.trestle.deploy.simulation.runtime;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -10,13 +14,14 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.SimTimers;
 
 /**
  * The scheduler, the random generator and the trace of one run. Everything runs on one thread. The rewritten classes
  * find the current run through {@link #current}, so one class loader runs one seed at a time.
  */
-public final class World {
+public final class World implements AutoCloseable {
     private static World current = new World(0, null, "");
 
     private final SimTimers timers = new SimTimers();
@@ -26,6 +31,8 @@ public final class World {
     private final String defect;
     private final List<String> problems = new ArrayList<>();
     private final StanzaCopies copies = new StanzaCopies(this);
+    private final List<Runnable> cleanups = new ArrayList<>();
+    private @Nullable Path directory;
     private @Nullable SimLoop loop;
     private int identities;
     private int loopsPerHost = 2;
@@ -57,6 +64,38 @@ public final class World {
     /** Sets the number of event loops of every process. Must be called before the first one starts. */
     public void loopsPerHost(int count) {
         loopsPerHost = count;
+    }
+
+    /** Returns a directory that lasts until this run is closed. It is on a RAM disk if there is one. */
+    public Path directory() {
+        if (directory == null) {
+            Path memory = Path.of("/dev/shm");
+            try {
+                directory = Files.isWritable(memory)
+                        ? Files.createTempDirectory(memory, "trestle-")
+                        : Files.createTempDirectory("trestle-");
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+        }
+        return directory;
+    }
+
+    public void onClose(Runnable cleanup) {
+        cleanups.add(cleanup);
+    }
+
+    /** Closes and deletes the files of this run. */
+    @Override
+    public void close() {
+        cleanups.forEach(Runnable::run);
+        if (directory != null) {
+            try {
+                DurableFiles.deleteTree(directory);
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+        }
     }
 
     public StanzaCopies copies() {
