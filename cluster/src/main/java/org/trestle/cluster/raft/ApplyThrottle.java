@@ -96,6 +96,11 @@ final class ApplyThrottle extends RaftServiceManager {
         return (CompletableFuture<T>) answer;
     }
 
+    /** Returns whether committed entries are waiting for the state machine. */
+    boolean isApplying() {
+        return behind || inFlight.get() > 0;
+    }
+
     private void enqueueMore() {
         // Set the "behind" flag before reading inFlight. A thread that decrements inFlight concurrently then sees the
         // flag and calls this method again.

@@ -367,6 +367,8 @@ final class AtomixLog implements ReplicatedLog {
         } else {
             clock.follow(self, raft.getCluster().getMembers(), timers.nanos());
             readers.closeMembers();
+            // Atomix does not apply the entries whose commit has completed a transfer of leadership.
+            raft.getServiceManager().applyAll(raft.getCommitIndex());
         }
         LOG.debug("role={} term={}", role, raft.getTerm());
         if (checkTimer != null) {

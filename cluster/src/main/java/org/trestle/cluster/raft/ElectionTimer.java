@@ -23,7 +23,6 @@ final class ElectionTimer {
     private final Timers timers;
     private final Field timer;
     private final Field random;
-    private final Method restart;
     private final Method sendPolls;
     private volatile @Nullable Scheduled own;
 
@@ -35,24 +34,18 @@ final class ElectionTimer {
         timer.setAccessible(true);
         random = FollowerRole.class.getDeclaredField("random");
         random.setAccessible(true);
-        restart = FollowerRole.class.getDeclaredMethod("resetHeartbeatTimeout");
-        restart.setAccessible(true);
         sendPolls = FollowerRole.class.getDeclaredMethod("sendPollRequests");
         sendPolls.setAccessible(true);
     }
 
-    /** Restarts the timer if it was dropped. */
+    /** Restarts the timer if it was dropped, and lets it start an election as soon as {@link #mayStand} allows. */
     void ensureRunning() {
         RaftRole role = raft.getRaftRole();
-        if (raft.getRole() != RaftServer.Role.FOLLOWER || !(role instanceof FollowerRole)) {
+        if (raft.getRole() != RaftServer.Role.FOLLOWER || !(role instanceof FollowerRole follower)) {
             return;
         }
-        try {
-            if (timer.get(role) == null) {
-                restart.invoke(role);
-            }
-        } catch (ReflectiveOperationException impossible) {
-            throw new IllegalStateException(impossible);
+        if (running(role) == null) {
+            await(follower, timeoutNanos(follower));
         }
     }
 
@@ -140,12 +133,20 @@ final class ElectionTimer {
         }
         if (clock.leaderSilence(timers.nanos()) < timeoutNanos) {
             await(role, timeoutNanos);
-        } else if (raft.getFirstCommitIndex() == 0 || raft.getState() == RaftContext.State.READY) {
+        } else if (mayStand()) {
             fire();
         } else {
             // This node is still applying entries that were committed before it started, so it cannot start an election
             // yet.
             run(role, null);
         }
+    }
+
+    /**
+     * A node that is replaying its log would be a slow leader. Atomix also waits for the first commit index that it has heard of,
+     * which only a leader can confirm. That wait would never end if no other node can be elected.
+     */
+    private boolean mayStand() {
+        return raft.getState() == RaftContext.State.READY || !((ApplyThrottle) raft.getServiceManager()).isApplying();
     }
 }

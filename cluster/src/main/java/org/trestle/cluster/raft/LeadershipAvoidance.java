@@ -9,8 +9,6 @@ import java.util.function.BooleanSupplier;
  * {@link #set}, which is thread-safe.
  */
 final class LeadershipAvoidance {
-    /** A pre-vote that starts this long after the previous one belongs to a new election. */
-    private static final long NEW_ELECTION_GAP_NANOS = Duration.ofSeconds(2).toNanos();
     /**
      * The minimum interval between attempts to transfer leadership. It limits futile attempts while no other node can
      * lead.
@@ -23,7 +21,6 @@ final class LeadershipAvoidance {
     private final long abstainNanos;
     private volatile boolean on;
     private long began;
-    private long last;
     private boolean asked;
     private boolean needed;
     private boolean transferred;
@@ -60,11 +57,10 @@ final class LeadershipAvoidance {
 
     /** Returns whether to suppress a pre-vote request, so that another node can win the election. */
     boolean shouldSuppressPreVote(long now) {
-        if (!asked || now - last > NEW_ELECTION_GAP_NANOS) {
+        if (!asked) {
             began = now;
         }
         asked = true;
-        last = now;
         return isOn() && !needed && now - began < abstainNanos;
     }
 

@@ -31,4 +31,11 @@ final class LeadershipAvoidanceTest {
         assertTrue(leavesIt(1200));
         assertFalse(leavesIt(1400));
     }
+
+    @Test
+    void theNodeStandsHoweverFarApartItsPreVotesAre() {
+        aside.set(true);
+        assertTrue(leavesIt(0));
+        assertFalse(leavesIt(4800), "the election timeout has grown");
+    }
 }

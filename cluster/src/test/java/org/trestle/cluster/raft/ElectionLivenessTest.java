@@ -1,0 +1,70 @@
+package org.trestle.cluster.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
+import org.trestle.cluster.raft.EngineCluster.Node;
+
+/** A majority elects a leader although the only node with a complete log has just started. */
+@ExtendWith(LogCrashTest.InSimulatedTime.class)
+final class ElectionLivenessTest {
+    /** Returns a stopped cluster whose second node lacks the last entries. */
+    private static LogCrashScenario stoppedCluster(Path directory) {
+        LogCrashScenario scenario = new LogCrashScenario(directory);
+        EngineCluster cluster = scenario.cluster;
+        cluster.form();
+        cluster.alive().forEach(node -> scenario.commit(node, 1));
+        cluster.kill(cluster.nodes.get(2));
+        scenario.commit(cluster.nodes.get(3), 2);
+        cluster.alive().forEach(cluster::kill);
+        return scenario;
+    }
+
+    @Test
+    void aLeaderThatHandsOverWithItsFirstCommitAppliesIt(@TempDir Path directory) {
+        LogCrashScenario scenario = stoppedCluster(directory);
+        EngineCluster cluster = scenario.cluster;
+        cluster.start(2, Start.RESUME);
+        Node leader = cluster.start(3, Start.RESUME);
+        RaftContext raft = leader.log().context();
+        scenario.until(() -> raft.getRole() == RaftServer.Role.LEADER);
+        leader.log().transferLeadership();
+        scenario.until(() -> raft.getCommitIndex() > 0);
+        cluster.kill(cluster.nodes.get(2));
+
+        scenario.until(() -> raft.getLastApplied() == raft.getCommitIndex());
+        scenario.commit(cluster.start(1, Start.RESUME), 1);
+        cluster.alive().forEach(cluster::kill);
+    }
+
+    @Test
+    void aFollowerStandsAlthoughItsLeaderFailedBeforeConfirmingItsLog(@TempDir Path directory) {
+        LogCrashScenario scenario = stoppedCluster(directory);
+        EngineCluster cluster = scenario.cluster;
+        NodeId leader = cluster.nodes.get(1).id;
+        RaftContext raft = cluster.start(3, Start.RESUME).log().context();
+        cluster.timers.advance(Duration.ofSeconds(5)); // The requests of its start fail meanwhile.
+        long last = raft.getLogWriter().getLastIndex();
+        scenario.ask(
+                cluster,
+                new AppendRequest(raft.getTerm(), leader.value(), last - 1, raft.getTerm(), new ArrayList<>(), last));
+        assertEquals(last - 1, raft.getCommitIndex());
+        cluster.network.kill(leader);
+        cluster.timers.advance(Duration.ofSeconds(5));
+
+        Node behind = cluster.start(2, Start.RESUME);
+        scenario.until(() -> behind.log().status().leader() != null);
+        scenario.commit(behind, 1);
+        cluster.alive().forEach(cluster::kill);
+    }
+}
