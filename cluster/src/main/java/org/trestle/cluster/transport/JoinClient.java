@@ -19,6 +19,7 @@ import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
@@ -91,7 +92,7 @@ public final class JoinClient implements AutoCloseable {
                 boolean refused = ConnectionRefusalDetector.is(cause);
                 call.end(
                         refused ? Kind.REFUSED : Kind.UNREACHABLE,
-                        refused ? "connection refused" : "cannot connect: " + cause.getMessage());
+                        refused ? "connection refused" : "cannot connect: " + FailureCauses.describe(cause));
             }
         });
     }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.error.FailureCauses;
 
 /** Opens outbound TCP connections. */
 public final class Dialer {
@@ -51,7 +52,7 @@ public final class Dialer {
             } else {
                 // Keep only the operating system's error message. Netty adds the name of the system call before it and
                 // the address after it.
-                String message = String.valueOf(result.cause().getMessage())
+                String message = FailureCauses.describe(result.cause())
                         .replaceFirst("^.*failed[^:]*: ", "")
                         .replaceFirst(": \\S*/.*$", "");
                 connected.completeExceptionally(new IOException(message));

@@ -1,5 +1,6 @@
 package org.trestle.base.error;
 
+import java.net.NoRouteToHostException;
 import java.net.PortUnreachableException;
 import java.net.UnknownHostException;
 import java.util.concurrent.CompletionException;
@@ -23,6 +24,10 @@ public final class FailureCauses {
         if (cause instanceof UnknownHostException) {
             // For a cached lookup failure, the exception message is only the host name.
             return "cannot resolve host " + String.valueOf(message).split(": ", 2)[0];
+        }
+        if (cause instanceof NoRouteToHostException) {
+            // Netty's native transport gives it no message, and then prefixes the address with "null".
+            return "no route to the host, or a firewall rejects the connection";
         }
         if (cause instanceof PortUnreachableException) {
             return "port unreachable";

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import java.io.IOException;
+import java.net.NoRouteToHostException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,9 @@ final class FailureCausesTest {
         assertSame(cause, FailureCauses.cause(new ExecutionException(new CompletionException(cause))));
         assertEquals("the disk is full", FailureCauses.describe(new CompletionException(cause)));
         assertEquals("IOException", FailureCauses.describe(new CompletionException(new IOException())));
+        assertEquals(
+                "no route to the host, or a firewall rejects the connection",
+                FailureCauses.describe(new NoRouteToHostException("null: /10.0.0.1:5290")));
         CompletionException bare = new CompletionException("bare", null);
         assertSame(bare, FailureCauses.cause(bare));
     }

@@ -72,11 +72,7 @@ final class OutboundTunnels {
                         tickets.put(ticket, new Waiting(node, (SocketChannel) server, expiry));
                     }
                     node.send(new ControlMessage.Connected(
-                            ticket,
-                            failure == null
-                                    ? ""
-                                    : String.valueOf(
-                                            FailureCauses.cause(failure).getMessage())));
+                            ticket, failure == null ? "" : String.valueOf(FailureCauses.describe(failure))));
                 });
     }
 

@@ -96,8 +96,7 @@ final class HappyEyeballsConnector {
         } else {
             steps.accept(ConnectionStepResult.failed(
                     ConnectionStepResult.Kind.TCP,
-                    "cannot connect to " + candidate + path + ": "
-                            + FailureCauses.cause(failure).getMessage()));
+                    "cannot connect to " + candidate + path + ": " + FailureCauses.describe(failure)));
             next();
         }
     }
