@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.NewNodeAdvice;
 import org.trestle.cluster.disk.DiskStallDetector;
 import org.trestle.cluster.disk.DiskStallDetector.DiskThread;
 import org.trestle.cluster.node.ClusterNode;
@@ -130,7 +131,7 @@ final class WitnessWiring {
             throw new StartException(
                     "trestle.cluster.witness is set, but " + data + " belongs to a node that has a store. "
                             + "If that node is in a cluster, start it without the option and run \"xmpp cluster remove\". "
-                            + "Then give the witness an empty data directory");
+                            + "Then " + NewNodeAdvice.SET_ASIDE);
         }
     }
 

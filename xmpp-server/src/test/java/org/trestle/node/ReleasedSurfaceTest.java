@@ -33,7 +33,7 @@ import org.trestle.runtime.shell.CommandLineInvocation;
 final class ReleasedSurfaceTest {
     /** This command failed when the list was recorded. Every failure has these fields, and the dialogues check them. */
     private static final Set<String> FIELDS_OF_A_FAILURE =
-            Set.of("xmpp federation status .error", "xmpp federation status .success");
+            Set.of("xmpp federation status .error", "xmpp federation status .code", "xmpp federation status .success");
 
     @TempDir
     Path data;

@@ -7,6 +7,7 @@ import java.util.List;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -125,7 +126,8 @@ final class TestClusterStatuses {
                 null,
                 null,
                 List.of(),
-                links);
+                links,
+                new ClusterIdentity("09d3d6f97b7b", Instant.parse("2026-11-12T15:30:00Z"), Duration.ofDays(9)));
     }
 
     static ClusterStatus allUp(NodeId leader) {

@@ -97,6 +97,11 @@ public interface Cluster {
         return false;
     }
 
+    /** Returns whether the configuration lists the nodes of the cluster, which then join it by themselves. */
+    default boolean hasConfiguredPeers() {
+        return false;
+    }
+
     /**
      * Returns whether this node's lease is valid according to the clock. Unlike {@link #serving}, the result is also
      * false if the process was paused for longer than its lease and has not fenced itself yet. After such a pause,

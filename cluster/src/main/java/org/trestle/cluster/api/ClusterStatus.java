@@ -21,6 +21,7 @@ import org.trestle.base.address.NodeAddress;
  * @param fork the two histories, or null if this node knows only one
  * @param clones the running clones of members, including this node if it is one
  * @param brokenLinks the pairs of running members that cannot exchange data
+ * @param identity null while this node waits for its cluster, or switches to another
  */
 public record ClusterStatus(
         NodeId self,
@@ -36,7 +37,8 @@ public record ClusterStatus(
         @Nullable ReplicatedStateMemoryUsage state,
         @Nullable HistoryFork fork,
         List<Clone> clones,
-        List<BrokenLink> brokenLinks) {
+        List<BrokenLink> brokenLinks,
+        @Nullable ClusterIdentity identity) {
 
     /** Returns whether a witness is the leader, which it is only until another member has its log. */
     public boolean isLedByWitness() {
@@ -142,7 +144,8 @@ public record ClusterStatus(
                 state,
                 null,
                 List.of(),
-                List.of());
+                List.of(),
+                null);
     }
 
     /** Returns this status with another fork and other clones. */
@@ -161,7 +164,8 @@ public record ClusterStatus(
                 state,
                 fork,
                 clones,
-                brokenLinks);
+                brokenLinks,
+                identity);
     }
 
     /** Returns whether this node is in no cluster, and waits for its configured peers. The notice then says why. */

@@ -12,6 +12,8 @@ public enum DialFailure {
     UNRESPONSIVE,
     /** The certificate is not one that this cluster trusts. */
     UNTRUSTED,
+    /** The certificate names another cluster. A new installation is a cluster of its own. */
+    OTHER_CLUSTER,
     /** The certificate is expired or not yet valid by this node's clock. */
     CERTIFICATE_DATES,
     /** The address leads to another node of this cluster. */

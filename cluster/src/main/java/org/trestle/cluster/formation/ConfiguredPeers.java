@@ -12,8 +12,10 @@ import org.trestle.cluster.pki.ClusterSecret;
  * @param addresses the cluster ports of all nodes, including this one. They are sorted, so that the order in the
  *     configuration does not matter
  * @param advertisesListedAddress whether the node advertises its own entry to the others, because no option sets its address
+ * @param allowsNew whether the node may create a cluster without an operator's command
  */
-public record ConfiguredPeers(List<NodeAddress> addresses, SecretSource secret, boolean advertisesListedAddress) {
+public record ConfiguredPeers(
+        List<NodeAddress> addresses, SecretSource secret, boolean advertisesListedAddress, boolean allowsNew) {
 
     /** Supplies the current secret, which an operator can replace without a restart. */
     @FunctionalInterface

@@ -40,8 +40,9 @@ public final class FormationPolicy {
      *
      * @param previous the preceding survey. The answers of one survey are given at different times, so only two equal
      *     surveys show that all of them were true at once
+     * @param allowsNew whether the configuration allows a new cluster
      */
-    public static Decision decide(PeerSurvey survey, @Nullable PeerSurvey previous) {
+    public static Decision decide(PeerSurvey survey, @Nullable PeerSurvey previous, boolean allowsNew) {
         if (survey.ownEntry() == null) {
             return new Wait("no address in " + PEERS + " leads to this node. Add it to the list, or set "
                     + "trestle.node.address to its entry" + details(survey.failures()));
@@ -59,6 +60,12 @@ public final class FormationPolicy {
             return new Wait(
                     "the cluster exists at " + addresses(members) + ", but needs a quorum to admit a node. Start "
                             + "its other members; \"xmpp cluster status\" there says what to do if they are lost"
+                            + details(survey.failures()));
+        }
+        if (!allowsNew) {
+            return new Wait(
+                    "none of the nodes that answer is in a cluster, and trestle.cluster.allow-new forbids a new one. Check that the data volumes are mounted. "
+                            + "If all data is lost, run \"trestle backup restore\" on one node, or \"xmpp cluster initialize\" for an empty cluster"
                             + details(survey.failures()));
         }
         List<String> obstacles = new ArrayList<>(survey.failures());

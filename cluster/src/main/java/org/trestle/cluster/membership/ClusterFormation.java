@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,16 +60,40 @@ public final class ClusterFormation implements AutoCloseable {
         schedule(Duration.ZERO);
     }
 
-    /** Fails if this node waits for a cluster that exists, so that an operator's command does not create a second one. */
+    /**
+     * Fails if this node waits for a cluster that exists or is being created, so that an operator's command does not create
+     * a second one. It runs within that command, during which this node reports {@link Stage#JOINING}. Of two nodes that
+     * run the command at once, at least one therefore sees the other.
+     */
     public CompletionStage<Void> requireNoCluster() {
-        PeerSurvey survey = lastSurvey;
-        List<PeerSurvey.Answer> members = survey == null ? List.of() : survey.matching(PeerState::isMember);
-        return members.isEmpty() || !host.status().awaitsCluster()
+        if (!host.status().awaitsCluster()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        try {
+            return discovery.survey(discovery.ownState(), peers.secret().read()).thenCompose(this::requireNoClusterIn);
+        } catch (IOException unreadable) {
+            return requireNoClusterIn(null); // The peers cannot be asked, so they count as silent.
+        }
+    }
+
+    private CompletionStage<Void> requireNoClusterIn(@Nullable PeerSurvey current) {
+        PeerSurvey.Answer member = Stream.concat(Stream.ofNullable(current), Stream.ofNullable(lastSurvey))
+                .flatMap(survey -> survey.matching(PeerState::isMember).stream())
+                .findFirst()
+                .orElse(null);
+        if (member != null) {
+            return MembershipStepRunner.refuse(
+                    "the cluster of this node (trestle.cluster.peers) exists at " + member.address()
+                            + ", and this command would create a second one. \"xmpp cluster status\" says why this node has not joined it.");
+        }
+        List<PeerSurvey.Answer> rivals = current == null
+                ? List.of()
+                : current.matching(state -> state.stage() == Stage.JOINING
+                        && state.process() != current.own().process());
+        return rivals.isEmpty()
                 ? CompletableFuture.completedFuture(null)
-                : MembershipStepRunner.refuse(
-                        "the cluster of this node (trestle.cluster.peers) exists at "
-                                + members.get(0).address()
-                                + ", and this command would create a second one. \"xmpp cluster status\" says why this node has not joined it.");
+                : MembershipStepRunner.refuse("the node at " + rivals.get(0).address()
+                        + " is creating or joining a cluster at this moment. Run this command on one node only.");
     }
 
     private void schedule(Duration pause) {
@@ -109,7 +134,7 @@ public final class ClusterFormation implements AutoCloseable {
         if (closed || commands.isBusy() || !discovery.ownState().equals(survey.own())) {
             return CompletableFuture.completedFuture(LOCAL_CHECK_INTERVAL); // An operator's command has intervened.
         }
-        FormationPolicy.Decision decision = FormationPolicy.decide(survey, lastSurvey);
+        FormationPolicy.Decision decision = FormationPolicy.decide(survey, lastSurvey, peers.allowsNew());
         lastSurvey = survey;
         advertiseOwnEntry(survey);
         if (decision instanceof FormationPolicy.Wait wait) {

@@ -72,22 +72,31 @@ public final class MembershipCommands implements Membership {
 
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {
+        return initialize(() -> CompletableFuture.completedFuture(null), progress);
+    }
+
+    /** Creates the cluster unless the precondition fails. The precondition is started on the file I/O thread. */
+    public CompletionStage<Void> initialize(Supplier<CompletionStage<Void>> precondition, Consumer<String> progress) {
         return exclusively(() -> {
             if (MembershipMetadataTable.clustered(host.tables())) {
                 progress.accept("this node is a member of a cluster already");
                 return CompletableFuture.completedFuture(null);
             }
-            progress.accept("making this node the first member of a cluster");
-            return host.tables()
-                    .commit(Change.of()
-                            .put(
-                                    MembershipMetadataTable.TABLE,
-                                    MembershipMetadataTable.CLUSTERED,
-                                    new byte[] {1},
-                                    Change.ABSENT)
-                            .build())
-                    .thenAccept(outcome -> LOG.info("first member of a cluster: node={}", host.self()));
+            return precondition.get().thenCompose(met -> becomeFirstMember(progress));
         });
+    }
+
+    private CompletionStage<Void> becomeFirstMember(Consumer<String> progress) {
+        progress.accept("making this node the first member of a cluster");
+        return host.tables()
+                .commit(Change.of()
+                        .put(
+                                MembershipMetadataTable.TABLE,
+                                MembershipMetadataTable.CLUSTERED,
+                                new byte[] {1},
+                                Change.ABSENT)
+                        .build())
+                .thenAccept(outcome -> LOG.info("first member of a cluster: node={}", host.self()));
     }
 
     @Override

@@ -357,6 +357,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     }
 
     @Override
+    public boolean hasConfiguredPeers() {
+        return formation != null;
+    }
+
+    @Override
     public boolean isForming() {
         return host.gate().isForming();
     }
@@ -410,7 +415,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     public CompletionStage<Void> initialize(Consumer<String> progress) {
         return formation == null
                 ? commands.initialize(progress)
-                : formation.requireNoCluster().thenCompose(none -> commands.initialize(progress));
+                : commands.initialize(formation::requireNoCluster, progress);
     }
 
     @Override

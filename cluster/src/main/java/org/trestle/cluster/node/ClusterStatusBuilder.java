@@ -74,7 +74,8 @@ final class ClusterStatusBuilder {
                 components.state().use(),
                 fork(localMember.log().divergences(), peers, self),
                 localMember.clones(),
-                localMember.brokenLinks().brokenLinks());
+                localMember.brokenLinks().brokenLinks(),
+                localMember.identity().cluster(components.timers().now()));
     }
 
     private static @Nullable HistoryFork fork(Map<NodeId, Divergence> divergences, List<Peer> peers, NodeId self) {

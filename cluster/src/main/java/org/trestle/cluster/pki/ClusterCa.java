@@ -17,8 +17,10 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
 import org.bouncycastle.pkcs.PKCSException;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.transport.ClusterCaName;
 
 /**
  * The certificate authority (CA) that certifies the nodes of one cluster. Its key is stored in the replicated state, so
@@ -43,16 +45,15 @@ public final class ClusterCa {
 
     /** Creates a CA that is valid for twenty years from {@code now}. */
     public static ClusterCa create(Instant now) {
-        return create(now.minus(CertificateProfile.CLOCK_SKEW), now);
+        return create(now.minus(CertificateProfile.CLOCK_SKEW), now, null);
     }
 
-    private static ClusterCa create(Instant notBefore, Instant now) {
+    private static ClusterCa create(Instant notBefore, Instant now, @Nullable X500Principal predecessor) {
         KeyPair keys = CertificateProfile.keyPair();
         // Each CA needs a unique name, because software that looks up issuers by name would confuse two CAs with the
         // same name.
         byte[] digest = Digests.sha256().digest(keys.getPublic().getEncoded());
-        X500Principal name =
-                new X500Principal("CN=Trestle cluster " + HexFormat.of().formatHex(digest, 0, 6));
+        X500Principal name = ClusterCaName.of(HexFormat.of().formatHex(digest, 0, 6), predecessor);
         return new ClusterCa(
                 keys.getPrivate(),
                 CertificateProfile.caCertificate(name, keys.getPrivate(), name, keys.getPublic(), notBefore, now),
@@ -61,7 +62,7 @@ public final class ClusterCa {
 
     /** Creates a CA with a new key, and certifies it, so that members which know only this CA accept its certificates. */
     public ClusterCa successor(Instant now) {
-        ClusterCa next = create(notBefore(now), now);
+        ClusterCa next = create(notBefore(now), now, certificate.getSubjectX500Principal());
         X509Certificate cross = CertificateProfile.caCertificate(
                 certificate.getSubjectX500Principal(),
                 key,

@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.transport.ClusterCaName;
 import org.trestle.cluster.transport.NodeIdSubjectAltName;
 import org.trestle.cluster.transport.TransportIdentity;
 
@@ -223,6 +225,16 @@ public final class NodeIdentity implements TransportIdentity {
             return certificateName + " was not issued by " + authorityName;
         }
         return "";
+    }
+
+    /** Returns the identity of the cluster that has certified this node. */
+    public ClusterIdentity cluster(Instant now) {
+        X509Certificate ca = authorities().get(0);
+        Instant created = ca.getNotBefore().toInstant().plus(CertificateProfile.CLOCK_SKEW);
+        return new ClusterIdentity(
+                ClusterCaName.clusterId(ca.getSubjectX500Principal()),
+                created,
+                now.isBefore(created) ? Duration.ZERO : Duration.between(created, now));
     }
 
     @Override

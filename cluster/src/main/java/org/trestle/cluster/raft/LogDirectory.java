@@ -110,17 +110,18 @@ final class LogDirectory {
         if (Files.exists(marker)) {
             String owner = Files.readString(marker, StandardCharsets.UTF_8).strip();
             if (!owner.equals(self.value())) {
-                throw new LogException("the log in " + path + " belongs to node " + owner + ", not to node " + self
-                        + "; a log and its node's identity stay together: put back the identity that belongs to this "
-                        + "log, or empty the data directory and join the cluster as a new node");
+                throw new LogException(
+                        "the log in " + path + " belongs to node " + owner + ", not to node " + self
+                                + "; a log and its node's identity stay together: put back the identity that belongs to this "
+                                + "log, or move the data aside with \"trestle data set-aside\" and join the cluster as a new node");
             }
             return;
         }
         if (start == Start.RESUME) {
             throw new LogException(
-                    "there is no log in " + path + ", but this node was a member of a cluster; its disk was"
-                            + " emptied or another one is mounted. Mount the right one, or remove node " + self
-                            + " from the cluster on another member and join this one as a new node");
+                    "there is no log in " + path + ", but this node was a member of a cluster; check that"
+                            + " the right volume is mounted. If the log is lost, remove node " + self
+                            + " from the cluster on another member, run \"trestle data set-aside\" here, and join this one as a new node");
         }
         DurableFiles.write(marker, (self.value() + "\n").getBytes(StandardCharsets.UTF_8));
     }

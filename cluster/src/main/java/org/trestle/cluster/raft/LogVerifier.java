@@ -24,8 +24,8 @@ import org.trestle.cluster.log.LogException;
  */
 final class LogVerifier {
     static final String ADVICE =
-            " Restore this node's data directory from a backup taken while it was stopped, or remove"
-                    + " the node from the cluster on another member, empty its data directory, and join it as a new node.";
+            " Move this node's data aside with \"trestle data set-aside\". Then join it to its cluster as a new node,"
+                    + " or, if no other node has the data, restore a backup.";
 
     private static final Logger LOG = LoggerFactory.getLogger(LogVerifier.class);
     private static final String META = LogDirectory.PREFIX + ".meta";

@@ -108,7 +108,24 @@ public final class ClusterCaVerifier {
                 }
             }
         }
-        throw new CertificateException("the certificate was not issued by this cluster's CA");
+        String cluster = ClusterCaName.clusterId(certificate.getIssuerX500Principal());
+        throw new UnknownIssuerException(!cluster.isEmpty()
+                && trusted.stream()
+                        .noneMatch(own -> ClusterCaName.clusterId(own.getSubjectX500Principal())
+                                .equals(cluster)));
+    }
+
+    /** None of the trusted CAs has issued a certificate. */
+    static final class UnknownIssuerException extends CertificateException {
+        private static final long serialVersionUID = 1L;
+
+        /** Whether the issuer has the name of another cluster's CA. */
+        final boolean isOtherCluster;
+
+        private UnknownIssuerException(boolean isOtherCluster) {
+            super("the certificate was not issued by this cluster's CA");
+            this.isOtherCluster = isOtherCluster;
+        }
     }
 
     ChainTrustManager trustManager() {

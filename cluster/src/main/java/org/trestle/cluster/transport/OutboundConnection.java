@@ -18,6 +18,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.NodeId;
@@ -111,7 +112,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             diagnosis = DialFailure.REFUSED;
             end(Kind.REFUSED, "connection refused");
         } else {
-            end(Kind.UNREACHABLE, "cannot connect: " + cause.getMessage());
+            end(Kind.UNREACHABLE, "cannot connect: " + FailureCauses.describe(cause));
         }
     }
 
@@ -135,6 +136,9 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
 
     private DialFailure diagnoseHandshake(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ClusterCaVerifier.UnknownIssuerException unknown && unknown.isOtherCluster) {
+                return DialFailure.OTHER_CLUSTER;
+            }
             if (cause instanceof CertificateException) {
                 return tls.clockProblem() == null ? DialFailure.UNTRUSTED : DialFailure.CERTIFICATE_DATES;
             }

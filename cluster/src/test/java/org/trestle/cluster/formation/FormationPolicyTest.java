@@ -56,7 +56,13 @@ final class FormationPolicyTest {
     }
 
     private static Decision decide(PeerState own, List<PeerState> nodes) {
-        return FormationPolicy.decide(survey(own, nodes), survey(own, nodes));
+        PeerSurvey survey = survey(own, nodes);
+        Decision allowed = FormationPolicy.decide(survey, survey, true);
+        assertEquals(
+                allowed instanceof FormationPolicy.Join ? FormationPolicy.Join.class : FormationPolicy.Wait.class,
+                FormationPolicy.decide(survey, survey, false).getClass(),
+                "a node that may not create a cluster only joins or waits");
+        return allowed;
     }
 
     @Test
@@ -106,9 +112,9 @@ final class FormationPolicyTest {
         PeerState own = state(0, Stage.NEW, "a");
         PeerSurvey before = survey(own, List.of(own, state(1, Stage.NEW, "a"), state(2, Stage.NEW, "a")));
         PeerSurvey after = survey(own, List.of(own, state(1, Stage.NEW, "a"), state(7, Stage.NEW, "a")));
-        assertInstanceOf(FormationPolicy.Confirm.class, FormationPolicy.decide(before, null));
-        assertInstanceOf(FormationPolicy.Confirm.class, FormationPolicy.decide(after, before));
-        assertInstanceOf(FormationPolicy.Create.class, FormationPolicy.decide(after, after));
+        assertInstanceOf(FormationPolicy.Confirm.class, FormationPolicy.decide(before, null, true));
+        assertInstanceOf(FormationPolicy.Confirm.class, FormationPolicy.decide(after, before, true));
+        assertInstanceOf(FormationPolicy.Create.class, FormationPolicy.decide(after, after, true));
     }
 
     @Test

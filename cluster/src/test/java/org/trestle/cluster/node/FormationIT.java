@@ -12,7 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -41,7 +43,7 @@ final class FormationIT {
     private static final List<NodeAddress> ALL =
             Stream.of(3, 1, 2).map(LoopbackCluster::address).toList();
     private static final ClusterSecret SECRET = new ClusterSecret("the shared secret".getBytes(StandardCharsets.UTF_8));
-    private static final ConfiguredPeers PEERS = new ConfiguredPeers(ALL, () -> SECRET, true);
+    private static final ConfiguredPeers PEERS = new ConfiguredPeers(ALL, () -> SECRET, true, true);
 
     @TempDir
     Path data;
@@ -93,7 +95,7 @@ final class FormationIT {
         ClusterNode one = start(1);
         assertWaits(one, LoopbackCluster.address(3) + ": connection refused");
         AtomicReference<ClusterSecret> secret = new AtomicReference<>(new ClusterSecret(new byte[16]));
-        ClusterNode three = nodes.open(unconfigured(3).withPeers(new ConfiguredPeers(ALL, secret::get, true)));
+        ClusterNode three = nodes.open(unconfigured(3).withPeers(new ConfiguredPeers(ALL, secret::get, true, true)));
         assertWaits(one, LoopbackCluster.address(3) + ": it has another secret");
         secret.set(SECRET);
         awaitCluster(one, two, three);
@@ -108,6 +110,33 @@ final class FormationIT {
         assertNotNull(LoopbackCluster.failure(one.initialize(step -> {})), "that would create a second cluster");
         awaitCluster(one, two, start(3));
         assertEquals("alice", LoopbackCluster.text(one, "users", "alice"));
+    }
+
+    @Test
+    void nodesThatMayNotCreateAClusterWaitAndSimultaneousCommandsCreateAtMostOne() throws Exception {
+        List<ClusterNode> all = new ArrayList<>();
+        for (int number = 1; number <= 3; number++) {
+            all.add(nodes.open(unconfigured(number).withPeers(new ConfiguredPeers(ALL, () -> SECRET, true, false))));
+        }
+        for (ClusterNode node : all) {
+            assertWaits(node, "allow-new");
+        }
+        int created = 0;
+        for (CompletionStage<Void> command :
+                all.stream().map(node -> node.initialize(step -> {})).toList()) {
+            created += await(command.handle((done, failure) -> failure == null ? 1 : 0));
+        }
+        assertTrue(created <= 1, created + " clusters");
+        if (created == 0) {
+            await(all.get(1).initialize(step -> {}));
+        }
+        awaitCluster(all.toArray(ClusterNode[]::new));
+        assertEquals(
+                1,
+                all.stream()
+                        .map(node -> node.status().identity().id())
+                        .distinct()
+                        .count());
     }
 
     @Test

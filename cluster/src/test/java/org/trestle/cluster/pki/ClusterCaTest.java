@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.NodeIdSubjectAltName;
 
@@ -95,5 +96,21 @@ final class ClusterCaTest {
                 assertTrue(seen.getMessage().contains("certificate request"), seen.getMessage());
             }
         }
+    }
+
+    @Test
+    void aClusterKeepsItsIdAndAgeThroughRotations() {
+        NodeId node = new NodeId("00000000000000a1");
+        Instant later = NOW.plus(Duration.ofDays(9));
+        ClusterCa ca = ClusterCa.create(NOW);
+        ClusterIdentity first = NodeIdentity.create(node, ca, NOW).cluster(later);
+        assertTrue(first.id().matches("[0-9a-f]{12}"), first.id());
+        assertEquals(Duration.ofDays(9), first.age());
+        for (int rotation = 0; rotation < 6; rotation++) {
+            ca = ca.successor(later);
+            assertEquals(first, NodeIdentity.create(node, ca, later).cluster(later));
+        }
+        assertNotEquals(
+                first, NodeIdentity.create(node, ClusterCa.create(NOW), NOW).cluster(later));
     }
 }

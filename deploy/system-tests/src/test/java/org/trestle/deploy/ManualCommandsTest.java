@@ -30,7 +30,15 @@ final class ManualCommandsTest {
 
     /** The launcher and the console client handle these commands without a node, so the reference does not list them. */
     private static final List<String> LOCAL = Stream.of(
-                    "run", "doctor", "prepare", "version", "completion", "manual", "edge init", "edge run")
+                    "run",
+                    "doctor",
+                    "prepare",
+                    "version",
+                    "completion",
+                    "manual",
+                    "edge init",
+                    "edge run",
+                    "data set-aside")
             .map(command -> "trestle " + command)
             .toList();
 

@@ -101,7 +101,7 @@ public final class EdgeDataDirectory {
         } catch (UnreadableDataException damaged) {
             throw new IOException(
                     damaged.about(file.toString())
-                            + "; delete the file, and enroll the edge again with \"trestle edge init --reset\"",
+                            + "; move the file aside, and enroll the edge again with \"trestle edge init --reset\"",
                     damaged);
         }
     }

@@ -8,12 +8,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.node.ClusterSettings;
 import org.trestle.operations.backup.RestoreProgressStore.Progress;
@@ -23,6 +25,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.DestructiveOperationLock;
+import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -55,11 +58,10 @@ final class RestoreProcedure {
 
     RestoreResult run(ConsoleRequest request, NodeFilesRestorer restorer) throws ConsoleException, IOException {
         boolean joins = request.argumentOrNull(1) != null;
-        if (!joins && cluster.isForming()) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this node waits for its cluster, so it cannot load a backup. "
-                            + "Start the new nodes without trestle.cluster.peers and secret-file, and set these options after the restore");
+        if (!joins
+                && cluster.hasConfiguredPeers()
+                && (cluster.isForming() || cluster.status().clustered())) {
+            return restoreWithPeers(request, restorer);
         }
         boolean clustered = cluster.status().clustered();
         Progress unfinished = unfinished(joins);
@@ -74,32 +76,104 @@ final class RestoreProcedure {
         }
         BackupManifest.Member former = former(request, contents);
         sections.requireKnown(file);
-        List<String> lines = new ArrayList<>();
         if (joins) {
             if (!clustered) {
                 join(request);
             }
-            lines.add("this node is a member of the restored cluster, which has "
-                    + cluster.status().voters() + " voting nodes");
-            Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
-            List<String> missing = sections.restoreOnJoin(file);
-            lines.addAll(restoreLocalFiles(restorer, former));
-            return new RestoreResult(lines, List.of(), missing);
+            return restoreFurtherNode(file, restorer, former);
         }
         // With --force, a node that has not formed its cluster yet discards its progress and starts again.
-        Stage start = isForced(request) && !clustered ? null : reached;
+        return restoreFirstNode(request, file, isForced(request) && !clustered ? null : reached, restorer, former);
+    }
+
+    /** Configured peers join by themselves, so the same command serves on each, and the first one loads the data. */
+    private RestoreResult restoreWithPeers(ConsoleRequest request, NodeFilesRestorer restorer)
+            throws ConsoleException, IOException {
+        BackupFile file = BackupFile.open(request);
+        BackupManifest contents = file.summary().contents();
+        BackupManifest.Member former = former(request, contents);
+        sections.requireKnown(file);
+        if (cluster.status().awaitsCluster()) {
+            requireUnused();
+            Await.membership(membership.initialize(request::progress));
+        }
+        awaitServing();
+        ReadBarrier.require(cluster);
+        Progress begun = progress.restore();
+        if (begun == null || !begun.backup().equals(contents.id()) || !isRecent(begun)) {
+            requireUnused();
+            return restoreFirstNode(request, file, null, restorer, former);
+        }
+        if (begun.stage() != Stage.DONE) {
+            return restoreFirstNode(request, file, begun.stage(), restorer, former);
+        }
+        if (progress.hasLocalFiles(cluster.self())) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this backup has already been restored on this node. Use \"backup rollback\" to undo later changes");
+        }
+        return restoreFurtherNode(file, restorer, former);
+    }
+
+    /** Unlike a rollback, a restore keeps no lockouts and saves nothing, so no option lets it replace a cluster that is in use. */
+    private void requireUnused() throws ConsoleException {
+        if (cluster.tables().image().names().stream().anyMatch(BackupTables::holdsNames)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this cluster has users or call bridges, and a backup can be restored only into a new one. Use \"backup rollback\", "
+                            + "or stop all nodes and run \"trestle data set-aside\" on each. Nothing was changed");
+        }
+    }
+
+    private void awaitServing() throws ConsoleException {
+        CompletableFuture<Void> serving = new CompletableFuture<>();
+        ListenerRegistration listener = cluster.onServing(serves -> {
+            if (serves) {
+                serving.complete(null);
+            }
+        });
+        try (listener) {
+            Await.done(serving, Await.CHANGE_TIMEOUT);
+        }
+    }
+
+    /** @param reached the stage at which an earlier attempt was interrupted, or null */
+    private RestoreResult restoreFirstNode(
+            ConsoleRequest request,
+            BackupFile file,
+            @Nullable Stage reached,
+            NodeFilesRestorer restorer,
+            BackupManifest.Member former)
+            throws ConsoleException, IOException {
+        BackupManifest contents = file.summary().contents();
         List<String> missing =
-                DestructiveOperationLock.run(cluster, "backup restore", () -> load(request, file, start));
+                DestructiveOperationLock.run(cluster, "backup restore", () -> load(request, file, reached));
+        List<String> lines = new ArrayList<>();
         lines.add("this node has restored the backup of " + BackupCheckResult.time(contents.createdAt()) + ": "
                 + file.summary().describe());
         lines.addAll(sections.finishRestore());
-        if (contents.clustered() && !clustered) {
+        if (contents.clustered() && !cluster.status().clustered()) {
             Await.membership(membership.initialize(request::progress));
         }
         lines.addAll(restoreLocalFiles(restorer, former));
         List<String> commands = commands(request, contents, former);
         record(file, Stage.DONE);
         return new RestoreResult(lines, commands, missing);
+    }
+
+    private RestoreResult restoreFurtherNode(BackupFile file, NodeFilesRestorer restorer, BackupManifest.Member former)
+            throws ConsoleException, IOException {
+        List<String> lines = new ArrayList<>();
+        lines.add("this node is a member of the restored cluster, which has "
+                + cluster.status().voters() + " voting nodes");
+        ReadBarrier.require(cluster);
+        List<String> missing = sections.restoreOnJoin(file);
+        lines.addAll(restoreLocalFiles(restorer, former));
+        return new RestoreResult(lines, List.of(), missing);
+    }
+
+    private boolean isRecent(Progress restore) {
+        return restore.time().plus(TOKEN_LIFETIME).isAfter(clock.instant());
     }
 
     /**
@@ -111,7 +185,7 @@ final class RestoreProcedure {
         if (restore == null) {
             return null;
         }
-        boolean isRecent = restore.time().plus(TOKEN_LIFETIME).isAfter(clock.instant());
+        boolean isRecent = isRecent(restore);
         boolean open = joins
                 ? restore.stage() == Stage.DONE && isRecent && !progress.hasLocalFiles(cluster.self())
                 : restore.stage() != Stage.DONE
@@ -252,12 +326,17 @@ final class RestoreProcedure {
         List<String> commands = new ArrayList<>();
         for (BackupManifest.Member member : contents.members()) {
             if (!member.equals(former)) {
-                String token = Await.appliedEverywhere(cluster, membership.invite(TOKEN_LIFETIME))
-                        .token();
-                commands.add("trestle backup restore " + file + " " + own.cluster() + " " + token + " " + AS + " "
-                        + member.name());
+                commands.add("trestle backup restore " + file + joinArguments() + " " + AS + " " + member.name());
             }
         }
         return commands;
+    }
+
+    private String joinArguments() throws ConsoleException {
+        if (cluster.hasConfiguredPeers()) {
+            return "";
+        }
+        Membership.Invitation invitation = Await.appliedEverywhere(cluster, membership.invite(TOKEN_LIFETIME));
+        return " " + own.cluster() + " " + invitation.token();
     }
 }

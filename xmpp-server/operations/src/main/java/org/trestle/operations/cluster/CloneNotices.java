@@ -2,6 +2,7 @@ package org.trestle.operations.cluster;
 
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NewNodeAdvice;
 
 /** Words a {@link Clone} for the status and for its alarm, on a member and on the clone itself. */
 public final class CloneNotices {
@@ -25,9 +26,9 @@ public final class CloneNotices {
 
     public static String remedy(ClusterStatus status) {
         return status.isClone()
-                ? "stop it and erase its data directory; if it is meant to replace the original, stop the original for "
+                ? NewNodeAdvice.SET_ASIDE + "; if it is meant to replace the original, stop the original for "
                         + "good and restart this node"
-                : "stop the clone and erase its data directory, because it would take the node's place if it were "
-                        + "restarted while that node is down";
+                : "the clone would take the node's place if it were restarted while that node is down, so "
+                        + NewNodeAdvice.SET_ASIDE;
     }
 }

@@ -36,9 +36,11 @@ public record ClusterConfig(
         Duration diskStall,
         Placement placement,
         List<NodeAddress> peers,
+        boolean allowsNew,
         @Nullable ClusterSecretFile secret) {
     private static final String PEERS = "trestle.cluster.peers";
     private static final String SECRET_FILE = "trestle.cluster.secret-file";
+    private static final String ALLOW_NEW = "trestle.cluster.allow-new";
     private static final int MAX_PEERS = 15;
     private static final Pattern HOST_NAME = Pattern.compile("[a-z0-9_.-]+");
     private static final Duration MIN_DURATION = Duration.ofMillis(5);
@@ -61,7 +63,11 @@ public record ClusterConfig(
                 options.duration("trestle.cluster.disk-stall", Duration.ofSeconds(1), MAX_DURATION),
                 new Placement(options.site(), options.flag("trestle.cluster.witness")),
                 peers,
+                options.flag(ALLOW_NEW),
                 secret == null ? null : new ClusterSecretFile(secret));
+        if (peers.isEmpty() && !cluster.allowsNew()) {
+            throw options.invalid(ALLOW_NEW, PEERS + " as well");
+        }
         if (cluster.heartbeat().multipliedBy(3).compareTo(cluster.election()) > 0) {
             throw options.invalid("trestle.cluster.election", "at least three times trestle.cluster.heartbeat");
         }
@@ -115,7 +121,7 @@ public record ClusterConfig(
                             secret == null
                                     ? null
                                     : new ConfiguredPeers(
-                                            peers, secret, node.node().address().isAutomatic()));
+                                            peers, secret, node.node().address().isAutomatic(), allowsNew));
         } catch (IllegalArgumentException failure) {
             throw new ConsoleException(failure.getMessage() + " (trestle.node.name)", failure);
         }

@@ -8,10 +8,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Clone;
+import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.HistoryFork;
@@ -127,6 +129,8 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
     static final OutputFields<ClusterReport> FIELDS = OutputFields.<ClusterReport>of()
             .with("state", OutputSchema.TEXT, ClusterReport::state)
             .with("clustered", OutputSchema.FLAG, report -> report.status().clustered())
+            .optional("clusterId", OutputSchema.TEXT, report -> report.identity(ClusterIdentity::id))
+            .optional("created", OutputSchema.TEXT, report -> report.identity(ClusterIdentity::created))
             .with("self", OutputSchema.TEXT, report -> report.status().self())
             .with("leader", OutputSchema.TEXT, report -> report.status().leader())
             .with("term", OutputSchema.NUMBER, report -> report.status().term())
@@ -163,6 +167,16 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
         return peer.up() && !peer.placement().equals(Placement.NONE) ? peer.roundTrip() : null;
     }
 
+    private @Nullable Object identity(Function<ClusterIdentity, Object> part) {
+        ClusterIdentity identity = status.identity();
+        return identity == null ? null : part.apply(identity);
+    }
+
+    /** Returns the ID and the age of a cluster. */
+    static String describe(ClusterIdentity identity) {
+        return identity.id() + ", created " + DurationText.format(identity.age()) + " ago";
+    }
+
     private List<Member> members() {
         return status.peers().stream()
                 .map(peer -> new Member(peer, isLeader(peer), draining.contains(peer.id()), builds.get(peer.id())))
@@ -181,6 +195,10 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             text.append(peer.client()).append(isLeader(peer) ? " (Leader)\n" : "\n");
         }
         text.append("\nQuorum: ").append(quorum()).append('\n');
+        ClusterIdentity identity = status.identity();
+        if (identity != null) {
+            text.append("Cluster ID: ").append(describe(identity)).append('\n');
+        }
         text.append("Term: ").append(status.term()).append('\n');
         Duration since = status.sinceLeaderChange();
         if (status.leader() == null) {
@@ -295,7 +313,8 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                 return;
             }
             if (status.peers().stream()
-                            .filter(peer -> peer.dialFailure() == DialFailure.REJECTED)
+                            .filter(peer -> peer.dialFailure() == DialFailure.REJECTED
+                                    || peer.dialFailure() == DialFailure.OTHER_CLUSTER)
                             .count()
                     > status.voters() / 2) {
                 // The majority may be running without this node, so the advice to recover would split the cluster.

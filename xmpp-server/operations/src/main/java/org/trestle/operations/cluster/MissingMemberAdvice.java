@@ -2,8 +2,10 @@ package org.trestle.operations.cluster;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.DialFailure;
+import org.trestle.cluster.api.NewNodeAdvice;
 import org.trestle.cluster.api.NodeDownReason;
 
 /**
@@ -81,8 +83,13 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
             case UNTRUSTED ->
                 new MissingMemberAdvice(
                         AUTHENTICATION_FAILURE,
-                        "answers with a certificate that is not trusted here, as after a reinstallation or a restore from before a rotation of the CA",
+                        "answers with a certificate that is not trusted here",
                         rejoin(status, member));
+            case OTHER_CLUSTER ->
+                new MissingMemberAdvice(
+                        AUTHENTICATION_FAILURE,
+                        "is unreachable: a node of another cluster, or a new installation, answers at its address",
+                        compareClusters(status, host));
             case REJECTED ->
                 new MissingMemberAdvice(
                         AUTHENTICATION_FAILURE,
@@ -106,12 +113,23 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
         };
     }
 
+    /** A quorum does not show which cluster has the real data, because machines without their volumes can form one too. */
+    private static String compareClusters(ClusterStatus status, String host) {
+        ClusterIdentity own = status.identity();
+        return (own == null ? "" : "this is cluster " + ClusterReport.describe(own) + "; ")
+                + "compare the age that \"xmpp cluster status\" shows on " + host
+                + ". If the nodes of the younger cluster have started without their data volumes, "
+                + "stop them, and mount the volumes. If a disk is really lost, join its node to the cluster that has the data, with the command that \"xmpp cluster invite\" prints there";
+    }
+
     /** A node without a majority cannot tell which side is outdated, so it must not advise giving up either one's data. */
     private static String rejoin(ClusterStatus status, ClusterStatus.Peer member) {
-        return status.failureTolerance() >= 0
-                ? "start it with an empty data directory, and join it again with the command that \"xmpp cluster invite\" prints"
-                : "run \"xmpp cluster status\" on " + member.cluster().host()
-                        + "; if it shows this cluster with a quorum, this node was removed or predates a rotation of the CA, and must join again with an empty data directory";
+        return "run \"xmpp cluster status\" on " + member.cluster().host()
+                + (status.failureTolerance() >= 0
+                        ? "; if it shows this cluster's ID without a quorum, that"
+                        : "; if it shows this cluster's ID with a quorum, this")
+                + " node must join again: " + NewNodeAdvice.SET_ASIDE
+                + "; then start it, and use the command that \"xmpp cluster invite\" prints";
     }
 
     private static String removal(ClusterStatus.Peer member) {

@@ -220,7 +220,7 @@ public final class SiteCommands implements Subsystem {
     private Confirmation forget(ConsoleRequest request) throws ConsoleException {
         List<String> names = Await.appliedEverywhere(cluster, recovery.forget(request.argument(0)));
         return Confirmation.of("the cluster no longer notifies or invites " + String.join(", ", names)
-                + "; erase their data directories before you start them again");
+                + "; move their data aside with \"trestle data set-aside\" before you start them again");
     }
 
     /** Reports what is at risk at the moment. {@link SiteAlarms} report the faults of the layout. */

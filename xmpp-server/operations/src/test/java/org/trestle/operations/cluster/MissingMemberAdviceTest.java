@@ -40,9 +40,11 @@ final class MissingMemberAdviceTest {
             UNREACHABLE       | STOPPED   | true  | true  | it was shut down; start it
             REFUSED           | SILENT    | true  | true  | is unreachable; start it
             UNREACHABLE       |           | false | true  | is unreachable; start it
-            UNTRUSTED         | DISK_FULL | true  | false | start it with an empty data directory
-            UNTRUSTED         |           | false | false | if it shows this cluster with a quorum
-            REJECTED          |           | false | false | if it shows this cluster with a quorum
+            UNTRUSTED         | DISK_FULL | true  | false | trestle data set-aside
+            OTHER_CLUSTER     |           | true  | false | mount the volumes
+            OTHER_CLUSTER     |           | false | false | mount the volumes
+            UNTRUSTED         |           | false | false | with a quorum, this node
+            REJECTED          |           | false | false | with a quorum, this node
             REJECTED          |           | true  | false | check its clock
             CERTIFICATE_DATES |           | true  | false | check the clocks
             UNRESOLVED        |           | true  | false | DNS record

@@ -39,6 +39,7 @@ public final class CommandLineClient {
             trestle bridge --config FILE               runs the call bridge that hosts spaces
             trestle edge init | run [--config FILE]    prepares and runs an edge in the DMZ ("trestle edge --help")
             trestle doctor [--config FILE]             diagnoses problems, even when no node is running
+            trestle data set-aside [--node DIR]        makes a stopped node a new one, and keeps its data
             trestle version                            prints the installed version and its commit
             trestle manual PAGE                        prints a manual page: trestle, xmpp or trestle.conf
             trestle completion                         prints the completion script for bash and zsh

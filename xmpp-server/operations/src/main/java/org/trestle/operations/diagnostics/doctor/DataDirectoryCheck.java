@@ -67,6 +67,9 @@ public final class DataDirectoryCheck {
             @Override
             public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
                     throws IOException {
+                if (isFileSystemOwned(directory)) {
+                    return FileVisitResult.SKIP_SUBTREE;
+                }
                 check(directory);
                 return FileVisitResult.CONTINUE;
             }
@@ -81,12 +84,17 @@ public final class DataDirectoryCheck {
 
             @Override
             public FileVisitResult visitFileFailed(Path file, @Nullable IOException failure) throws IOException {
-                if (Files.exists(file)) {
+                if (Files.exists(file) && !isFileSystemOwned(file)) {
                     check(file);
                 }
                 return FileVisitResult.CONTINUE;
             }
         });
+    }
+
+    /** A volume of its own has this directory, which belongs to root and which the node never uses. */
+    private static boolean isFileSystemOwned(Path file) {
+        return file.endsWith("lost+found");
     }
 
     private void check(Path file) throws IOException {

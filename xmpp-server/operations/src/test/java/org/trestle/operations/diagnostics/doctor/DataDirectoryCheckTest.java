@@ -38,4 +38,13 @@ final class DataDirectoryCheckTest {
         assertNull(DataDirectoryCheck.hiddenBy(data, false));
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
     }
+
+    @Test
+    void theRecoveryDirectoryOfAVolumeIsNoProblem() throws IOException {
+        Path closed = Files.createDirectory(data.resolve("lost+found"));
+        Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("r-x------"));
+        assertEquals(List.of(), DataDirectoryCheck.findings(data));
+        Files.move(closed, data.resolve("store"));
+        assertEquals(1, DataDirectoryCheck.findings(data).size());
+    }
 }
