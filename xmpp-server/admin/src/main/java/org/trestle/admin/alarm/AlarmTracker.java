@@ -62,9 +62,9 @@ public final class AlarmTracker implements AutoCloseable {
         List<ActiveAlarm> all = new ArrayList<>();
         synchronized (active) {
             Map<String, Alarm> byKey = new LinkedHashMap<>();
-            found.forEach(alarm -> byKey.putIfAbsent(alarm.type() + " " + alarm.about(), alarm));
+            found.forEach(alarm -> byKey.putIfAbsent(key(alarm), alarm));
             active.keySet().retainAll(byKey.keySet());
-            byKey.forEach((key, alarm) -> active.computeIfAbsent(key, fresh -> new Since(id(key), now)));
+            byKey.forEach((key, alarm) -> active.computeIfAbsent(key, fresh -> new Since(id(alarm), now)));
             active.forEach((key, since) -> {
                 Alarm alarm = byKey.get(key);
                 if (alarm != null) {
@@ -95,8 +95,13 @@ public final class AlarmTracker implements AutoCloseable {
      * Derives an alarm's ID from the key that identifies its condition, so that the same condition has the same ID on
      * every node.
      */
-    private static String id(String key) {
-        return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)).toString();
+    public static String id(Alarm alarm) {
+        return UUID.nameUUIDFromBytes(key(alarm).getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+
+    private static String key(Alarm alarm) {
+        return alarm.type() + " " + alarm.about();
     }
 
     @Override

@@ -1,20 +1,18 @@
 package org.trestle.feature.calls.history;
 
-import com.google.common.collect.Comparators;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.time.Backoff;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.task.ClusterTask;
 import org.trestle.feature.calls.live.CallEvent;
 import org.trestle.net.outbound.OutboundHttpClient;
 import org.trestle.net.outbound.OutboundHttpDefaults;
+import org.trestle.net.outbound.ReceiverBackoff;
+import org.trestle.net.outbound.WebhookRefusedException;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.protocol.json.Json;
 import org.trestle.store.ArchiveQuery;
@@ -28,25 +26,21 @@ final class CallWebhookSender {
     private static final int FIRST_BATCH_EVENTS = 10;
     private static final int MAX_BATCH_EVENTS = 100;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Backoff BACKOFF = new Backoff(ClusterTask.RETRY_DELAY, Duration.ofMinutes(1));
-    private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
-
-    /** The pause after consecutive failures of one webhook. */
-    private record Pause(CallWebhook webhook, Throwable failure, int earlierFailures, long endNanos) {}
 
     private final Cluster cluster;
     private final CallHistoryStore history;
     private final Timers timers;
+    private final ReceiverBackoff backoff;
     private final OutboundHttpClient http =
             new OutboundHttpClient(OutboundHttpDefaults::trust, TIMEOUT, OutboundHttpClient.IGNORE_BODY);
     private volatile int batchEvents = FIRST_BATCH_EVENTS;
-    private volatile Duration retryAfter = Duration.ZERO;
-    private volatile @Nullable Pause pause;
+    private volatile @Nullable CallWebhook lastWebhook;
 
     CallWebhookSender(Cluster cluster, CallHistoryStore history, Timers timers) {
         this.cluster = cluster;
         this.history = history;
         this.timers = timers;
+        this.backoff = new ReceiverBackoff(timers);
     }
 
     boolean hasWebhook() {
@@ -74,22 +68,22 @@ final class CallWebhookSender {
     /** During a pause, this repeats the failure without a request, which keeps the alarm active. */
     private CompletionStage<Void> postBatch(CallWebhook webhook, List<CallEvent> events) {
         long start = timers.nanos();
-        Pause latest = pause;
-        Pause earlier = latest != null && latest.webhook().equals(webhook) ? latest : null;
-        if (earlier != null && start - earlier.endNanos() < 0) {
-            return CompletableFuture.failedFuture(earlier.failure());
+        if (!webhook.equals(lastWebhook)) {
+            lastWebhook = webhook;
+            backoff.reset();
         }
-        retryAfter = Duration.ZERO;
+        Throwable earlier = backoff.cause();
+        if (earlier != null) {
+            return CompletableFuture.failedFuture(earlier);
+        }
         return post(webhook, events).whenComplete((confirmed, failure) -> {
             if (failure == null) {
                 long fitting = events.size() * (TIMEOUT.toNanos() / 2) / Math.max(1, timers.nanos() - start);
                 batchEvents = (int) Math.max(1, Math.min(fitting, Math.min(2 * batchEvents, MAX_BATCH_EVENTS)));
-                pause = null;
+                backoff.reset();
             } else {
-                int failures = earlier == null ? 0 : earlier.earlierFailures() + 1;
-                Duration delay = Comparators.max(BACKOFF.pause(failures), Comparators.min(retryAfter, MAX_RETRY_AFTER));
                 batchEvents = 1;
-                pause = new Pause(webhook, failure, failures, timers.nanos() + delay.toNanos());
+                backoff.failed(failure);
             }
         });
     }
@@ -101,11 +95,11 @@ final class CallWebhookSender {
                 : events.stream().map(CallEvent::id).collect(Collectors.joining());
         return http.send(WebhookUrl.of(webhook.url()).post(body(events), webhook.secret(), identity, timers.now()))
                 .thenCompose(response -> {
-                    retryAfter = response.retryAfter(timers.now());
                     String refusal = WebhookUrl.refusal(response.status(), "the URL of \"call webhook set\"");
                     return refusal == null
                             ? CompletableFuture.completedFuture(null)
-                            : CompletableFuture.failedFuture(new IOException(refusal));
+                            : CompletableFuture.failedFuture(
+                                    new WebhookRefusedException(refusal, response.retryAfter(timers.now())));
                 });
     }
 

@@ -10,7 +10,7 @@ import org.trestle.protocol.json.Json;
  * A notification about an alarm.
  *
  * @param node the name of the sending node
- * @param suppressed the number of earlier notifications that the rate limit suppressed
+ * @param suppressed the number of earlier notifications that later ones have replaced
  */
 record AlarmNotification(Event event, String id, Alarm alarm, String node, Instant at, int suppressed) {
     private static final int MAX_SUBJECT_CHARS = 150;
@@ -33,6 +33,10 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
         return new AlarmNotification(Event.TEST, "test", none, node, at, 0);
     }
 
+    AlarmNotification withSuppressed(int count) {
+        return new AlarmNotification(event, id, alarm, node, at, count);
+    }
+
     /** Returns the subject, which is a single line regardless of the alarm's content. */
     String subject() {
         String description = TerminalEscaper.of(alarm.description());
@@ -50,7 +54,7 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
                 + (suppressed == 0
                         ? ""
                         : suppressed
-                                + " more notifications were suppressed in the last hour; \"xmpp alarms\" shows all "
+                                + " more notifications were suppressed; \"xmpp alarms\" shows all "
                                 + "active alarms\n");
     }
 

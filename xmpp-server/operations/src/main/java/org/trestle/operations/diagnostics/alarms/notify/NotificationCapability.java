@@ -22,7 +22,13 @@ public final class NotificationCapability {
         NotificationConfig config = NotificationConfig.read(node.options());
         node.hooks()
                 .add(new NotificationCommands(new AlarmNotifier(
-                        config, node.config().node().name(), node.cluster(), alarms, node.timers(), node.metrics())));
+                        config,
+                        node.config().node().name(),
+                        node.config().data(),
+                        node.cluster(),
+                        alarms,
+                        node.timers(),
+                        node.metrics())));
         NotificationConfig.Webhook webhook = config.webhook();
         if (webhook != null) {
             // The URL of a webhook grants access by itself.

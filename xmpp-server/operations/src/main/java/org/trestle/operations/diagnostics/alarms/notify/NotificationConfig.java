@@ -32,7 +32,8 @@ public record NotificationConfig(
               # treated as still active.
               gather = 30 s
 
-              # The maximum number of notifications that a node sends per hour. The next notification states how many were suppressed.
+              # The maximum number of notifications that a node sends per hour on each channel. Beyond it, the newest one about each
+              # alarm waits, and the next notification states how many were suppressed.
               per-hour = 20
 
               mail {

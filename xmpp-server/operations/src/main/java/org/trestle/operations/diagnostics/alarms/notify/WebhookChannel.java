@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import org.trestle.net.outbound.OutboundHttpClient;
+import org.trestle.net.outbound.WebhookRefusedException;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Webhook;
 
@@ -31,11 +32,11 @@ record WebhookChannel(InstantSource clock, Webhook config) implements Notificati
         Path secret = config.secret();
         String key = secret == null ? null : NotificationCredentialFiles.secret(secret, "secret");
         String identity = notice.id() + notice.event() + notice.at();
-        int status =
-                http.exchange(url.post(body, key, identity, clock.instant())).status();
+        OutboundHttpClient.Response response = http.exchange(url.post(body, key, identity, clock.instant()));
+        int status = response.status();
         String refusal = WebhookUrl.refusal(status, "trestle.alarms.webhook.url");
         if (refusal != null) {
-            throw new IOException(refusal);
+            throw new WebhookRefusedException(refusal, response.retryAfter(clock.instant()));
         }
         return "status " + status;
     }

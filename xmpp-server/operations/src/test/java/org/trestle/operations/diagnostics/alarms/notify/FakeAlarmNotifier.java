@@ -1,6 +1,7 @@
 package org.trestle.operations.diagnostics.alarms.notify;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.trestle.admin.alarm.AlarmTracker;
@@ -29,6 +30,7 @@ public final class FakeAlarmNotifier {
         return new AlarmNotifier(
                 new NotificationConfig(Duration.ofSeconds(30), 20, null, null),
                 "xmpp1",
+                Path.of("target"),
                 cluster,
                 alarms,
                 timers,

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
-import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,15 +16,13 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.base.time.Timers;
+import org.trestle.base.time.SimTimers;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Security;
@@ -58,19 +55,22 @@ final class NotificationReceiversTest {
         try (MailServer server = new MailServer(Security.NONE, null)) {
             server.responses.put("RCPT TO:<gone@example.com>", "550 no such mailbox");
             server.responses.put("RCPT TO:<grey@example.com>", "450 greylisted");
-            RecordingTimers timers = new RecordingTimers();
+            SimTimers timers = new SimTimers();
             NotificationChannel channel = new FailureAlarmingChannel(
                     mail(server, null, "gone@example.com", "ops@example.com", "grey@example.com"),
                     new SimpleMeterRegistry());
-            new NotificationSender(List.of(channel), 10, timers, Runnable::run).send(NOTICE);
+            NotificationQueue queue = new NotificationQueue(channel, 10, timers, Runnable::run, notice -> true);
+            queue.add(NOTICE);
+            queue.flush();
             assertEquals(1, lines(server, "DATA").size());
 
             server.lines.clear();
             server.responses.remove("RCPT TO:<grey@example.com>");
-            timers.scheduled.remove().run();
+            timers.advance(Duration.ofSeconds(3));
+            queue.flush();
             assertEquals(List.of("RCPT TO:<grey@example.com>"), lines(server, "RCPT"));
             assertEquals(1, lines(server, "DATA").size());
-            assertTrue(timers.scheduled.isEmpty());
+            assertFalse(queue.contains(NOTICE.id()));
 
             assertEquals(
                     "the server refuses gone@example.com (550 no such mailbox); check trestle.alarms.mail.to; the "
@@ -136,26 +136,5 @@ final class NotificationReceiversTest {
 
     private static NotificationChannel webhook(String url) {
         return new WebhookChannel(Instant::now, new Webhook(URI.create(url), null, null));
-    }
-
-    /** Collects the scheduled retries, so that the test can run them. */
-    private static final class RecordingTimers implements Timers {
-        final Queue<Runnable> scheduled = new ArrayDeque<>();
-
-        @Override
-        public long nanos() {
-            return 0;
-        }
-
-        @Override
-        public Instant now() {
-            return Instant.EPOCH;
-        }
-
-        @Override
-        public Timer after(Duration delay, Runnable task) {
-            scheduled.add(task);
-            return () -> {};
-        }
     }
 }
