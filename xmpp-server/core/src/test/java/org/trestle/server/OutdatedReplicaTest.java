@@ -3,6 +3,7 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,9 +37,12 @@ final class OutdatedReplicaTest extends ReplicatedClusterFixture {
         String id = enabled(alice);
         cluster.settle();
         TestCluster.Node previous = cluster.node(0);
+        AtomicInteger replicationFrames = new AtomicInteger();
         previous.dropsFrames = frame -> {
-            previous.barriersBlocked |= FrameType.isReplication(frame);
-            return FrameType.isReplication(frame);
+            // The first frame has the message's journal entry, and the second has the count.
+            boolean hasCount = FrameType.isReplication(frame) && replicationFrames.incrementAndGet() > 1;
+            previous.barriersBlocked |= hasCount;
+            return hasCount;
         };
         alice.chat(bob.jid, "1");
         bob.expectMessage("1");

@@ -123,8 +123,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         alice.chat(bob.jid, "1");
         bob.expectMessage("1");
         cluster.settle();
-        // This node's replication frames are lost from now on, but its routed stanzas still arrive.
-        cluster.node(0).dropsFrames = frame -> frame.getByte(frame.readerIndex()) == 0x20;
+        cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "2");
         bob.expectMessage("2");
         loseNode(0);

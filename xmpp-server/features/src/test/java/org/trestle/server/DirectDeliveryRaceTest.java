@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.trestle.server.TestCluster.await;
 
 import io.netty.channel.EventLoop;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -34,8 +35,9 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
     /** Stores a message offline on a node that fails before it can acknowledge it, and returns Alice's next connection. */
     private Peer aliceMovesAfterStoring(String body) throws Exception {
         String id = enabled(alice);
+        cluster.timers.advance(Duration.ofSeconds(1)); // This confirms Alice's presence, for which the log would wait.
         cluster.settle();
-        cluster.node(0).dropsFrames = FrameType::isReplication;
+        cluster.node(0).barriersBlocked = true;
         send(alice, RESOURCE, body);
         cluster.settleAll();
         assertEquals(1, cluster.node(1).tables.rows(OFFLINE).size());

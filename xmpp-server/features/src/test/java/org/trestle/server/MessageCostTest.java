@@ -26,8 +26,8 @@ import org.trestle.protocol.xml.Element;
 final class MessageCostTest extends ReplicatedClusterFixture {
     private static final int STANZAS = 20;
 
-    /** The sender's node replicates its count of handled stanzas. */
-    private static final int SENDER_FRAMES = 1;
+    /** The sender's node replicates the stanza's journal entry, and later its count of handled stanzas. */
+    private static final int SENDER_FRAMES = 2;
 
     /** The number of event loops that serve the occupants of {@link #meeting}. */
     private static final int MEETING_LOOPS = 3;
@@ -40,7 +40,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
 
     @Test
     void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
-        assertCost(new Cost(0, SENDER_FRAMES + 2, 12, 7_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(0, SENDER_FRAMES + 2, 14, 10_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
@@ -49,14 +49,14 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             TestCluster.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
-        assertCost(new Cost(1, SENDER_FRAMES + 1, 8, 35_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(1, SENDER_FRAMES + 1, 10, 38_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 11, 63_000, 400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 13, 66_000, 400),
                 occupants,
                 () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
     }
@@ -68,7 +68,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 16, 105_000, 2_400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 18, 108_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }

@@ -265,7 +265,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         TestCluster.Node second = cluster.node(3 - first);
         cluster.kill(second);
         survivor.standbyAcksBlocked = true;
-        carol.chat(alice.jid, "withheld");
+        survivor.client("erin", "e").chat(alice.jid, "withheld");
         cluster.settle();
         survivor.serve(false);
         cluster.settle();
@@ -311,7 +311,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
     @Test
     void aNodeThatHasRestartedDoesNotRepeatRoomMessagesThatAreSentAgain() throws Exception {
         String id = meet();
-        cluster.node(0).dropsFrames = frame -> true;
+        cluster.node(0).barriersBlocked = true;
         alice.send(groupchat("1")).send(groupchat("2"));
         bob.expectMessage("1");
         bob.expectMessage("2");

@@ -103,8 +103,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
         String id = enabled(alice);
         cluster.settle();
-        cluster.node(0).continuesWithoutStandby = true;
-        cluster.node(0).dropsFrames = frame -> true;
+        cluster.node(0).barriersBlocked = true;
         Message first = new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, null, null, Peer.body("1"));
         alice.send(first);
         bob.expectMessage("1");
@@ -160,8 +159,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         bob.expectPresence(Presence.Type.AVAILABLE, occupant);
         String id = enabled(alice);
         cluster.settle();
-        cluster.node(0).continuesWithoutStandby = true;
-        cluster.node(0).dropsFrames = frame -> true;
+        cluster.node(0).barriersBlocked = true;
         for (Presence each : sent) {
             alice.send(each);
             bob.expectPresence(each.type(), occupant);

@@ -38,6 +38,9 @@ final class ReplicaStore implements SessionReplicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
+    /** A snapshot that is followed by the session's journal. It requires feature level 9. */
+    static final int JOURNALED_SNAPSHOT = 22;
+
     /** The record of a stanza for a session that is still being restored. It requires feature level 6. */
     static final int BUFFERED = 17;
 
@@ -163,13 +166,14 @@ final class ReplicaStore implements SessionReplicas {
                 applyBuffered(session, BufferedStanzaRecord.read(frame.skipBytes(1)));
                 continue;
             }
-            if (kind != DELETE && kind != SNAPSHOT && !from.equals(sources.getOrDefault(session, from))) {
+            boolean isSnapshot = kind == SNAPSHOT || kind == JOURNALED_SNAPSHOT;
+            if (kind != DELETE && !isSnapshot && !from.equals(sources.getOrDefault(session, from))) {
                 // A record of the session's previous node has arrived late, for example after a partition. It changes
                 // that node's state of the session, and would corrupt the counts and the queue of the newer replica.
                 SessionReplica.unknown().applyRecord(frame);
                 continue;
             }
-            SessionReplica snapshot = kind == SNAPSHOT ? SessionReplica.read(frame.skipBytes(1)) : null;
+            SessionReplica snapshot = isSnapshot ? SessionReplica.readSnapshot(frame) : null;
             if (snapshot != null && isLate(from, session, snapshot)) {
                 continue;
             }

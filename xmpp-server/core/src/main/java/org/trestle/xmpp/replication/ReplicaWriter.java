@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
@@ -15,12 +16,14 @@ import org.trestle.xmpp.endpoint.EndpointMemoryAccounting;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
+import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceSender;
 import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.sm.DisconnectedPlaceholderStream;
 import org.trestle.xmpp.sm.ResumableStream;
 import org.trestle.xmpp.sm.StreamManagementReplication;
 import org.trestle.xmpp.sm.UnacknowledgedQueue;
@@ -99,11 +102,40 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (session.lifecycle().ownership() == SessionLifecycle.Ownership.MOVED) {
             return; // The session has failed over while it was restored. A snapshot would lack its buffered stanzas.
         }
+        startJournal();
         mode = Mode.ACTIVE;
         session.memory().replicated(replicator.hasStandby());
         if (replicator.hasStandby()) {
             replicator.replicateSnapshot(session);
         }
+    }
+
+    /** A connector needs no journal, because it resends every stanza at its position. */
+    private boolean startJournal() {
+        return stream.inbound().journal() == null
+                && replicator.replicatesJournals()
+                && !(session.stream() instanceof DisconnectedPlaceholderStream)
+                && session.stream().leaseRequest() == null
+                && stream.inbound().startJournal();
+    }
+
+    @Override
+    public void startJournalIfPossible() {
+        if (mode == Mode.ACTIVE && startJournal()) {
+            start();
+        }
+    }
+
+    @Override
+    public void replicateAdded(InboundJournal journal) {
+        if (isWriting()) {
+            SessionReplica.writeReceived(replicator.nextRecord(session), journal);
+        }
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> awaitJournal() {
+        return isWriting() && stream.inbound().journal() != null ? replicator.awaitReplicated(session) : null;
     }
 
     @Override
@@ -238,7 +270,9 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public long footprint() {
-        return duplicateFilter == null ? 0 : duplicateFilter.footprint();
+        InboundJournal journal = stream.inbound().journal();
+        return (duplicateFilter == null ? 0 : duplicateFilter.footprint())
+                + (journal == null ? 0 : journal.footprint());
     }
 
     // The following methods write replication records for the standby.

@@ -5,6 +5,8 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -35,6 +37,7 @@ final class ReplicationBatcher {
     private final ReplicationBarrier barrier;
     private List<ReplicaWriter> dirty = new ArrayList<>();
     private @Nullable ByteBuf batch;
+    private @Nullable CompletableFuture<Void> batchReplicated;
     private boolean flushScheduled;
     private boolean ackAwaited;
     private long sentBytes;
@@ -128,6 +131,17 @@ final class ReplicationBatcher {
         }
     }
 
+    /** Like {@link #whenReplicated}, with one stage for all records of a frame. */
+    CompletionStage<?> awaitReplicated() {
+        if (batchReplicated != null && !batchReplicated.isDone()) {
+            return batchReplicated;
+        }
+        CompletableFuture<Void> replicated = new CompletableFuture<>();
+        batchReplicated = replicated;
+        whenReplicated(() -> replicated.complete(null));
+        return replicated;
+    }
+
     /** Runs {@code task} when all other nodes have acknowledged what this event loop has sent so far. */
     private void whenAllPeersAcknowledge(Runnable task) {
         flush();
@@ -179,6 +193,7 @@ final class ReplicationBatcher {
     private void send() {
         ByteBuf out = batch;
         batch = null;
+        batchReplicated = null;
         Standby to = standby.get();
         if (out == null) {
             return;

@@ -20,6 +20,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
+import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
@@ -48,6 +49,9 @@ final class SessionReplica {
     // The records of presence that waits for an inactive client. They require feature level 8.
     private static final int DEFERRED = 20;
     private static final int DEFERRED_SENT = 21;
+
+    /** The record of an entry of the {@link InboundJournal}. It requires feature level 9. */
+    private static final int RECEIVED = 23;
 
     // Estimates of the heap overhead of Java objects, in addition to the data: per replica, per queued stanza and per
     // presence record.
@@ -88,6 +92,7 @@ final class SessionReplica {
 
     private long presentBytes;
     private DuplicateFilter duplicateFilter;
+    private @Nullable InboundJournal journal;
     private final Set<PresenceSender> present = new LinkedHashSet<>(0);
 
     /** The latest presence of each sender that waits for an inactive client. It follows the unacknowledged stanzas. */
@@ -148,6 +153,7 @@ final class SessionReplica {
                 + (bytes - sharedBytes)
                 + (long) unacknowledged.size() * STANZA_OVERHEAD_BYTES
                 + duplicateFilter.footprint()
+                + (journal == null ? 0 : journal.footprint())
                 + (long) deferred.size() * PRESENT_OVERHEAD_BYTES
                 + presentBytes;
     }
@@ -178,6 +184,10 @@ final class SessionReplica {
     static void writeDeferred(ByteBuf out, StanzaOrigin origin, Stanza presence) {
         StanzaCodec.text(out.writeByte(DEFERRED), String.valueOf(presence.from()));
         writeStanza(out, origin, UnacknowledgedQueue.SentStanza.fromLog(presence, true));
+    }
+
+    static void writeReceived(ByteBuf out, InboundJournal journal) {
+        journal.writeAdded(out.writeByte(RECEIVED));
     }
 
     static void writeDeferredSent(ByteBuf out) {
@@ -229,7 +239,11 @@ final class SessionReplica {
             case COUNTS -> {
                 handled = in.readInt();
                 acknowledge(in.readInt());
+                if (journal != null) {
+                    journal.acknowledge(handled);
+                }
             }
+            case RECEIVED -> (journal == null ? new InboundJournal(0) : journal).applyAdded(in);
             case REMOVED -> remove(BitSet.valueOf(bytes(in)));
             case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
@@ -408,6 +422,20 @@ final class SessionReplica {
 
     // The following methods encode and decode a full snapshot of the replica.
 
+    void writeSnapshot(ByteBuf out) {
+        write(out.writeByte(journal == null ? ReplicaStore.SNAPSHOT : ReplicaStore.JOURNALED_SNAPSHOT));
+        if (journal != null) {
+            journal.write(out);
+        }
+    }
+
+    static SessionReplica readSnapshot(ByteBuf in) {
+        boolean hasJournal = in.readByte() == ReplicaStore.JOURNALED_SNAPSHOT;
+        SessionReplica replica = read(in);
+        replica.journal = hasJournal ? InboundJournal.read(in) : null;
+        return replica;
+    }
+
     void write(ByteBuf out) {
         StanzaCodec.text(out, address);
         bytes(out, state);
@@ -446,17 +474,21 @@ final class SessionReplica {
 
     /**
      * Encodes the replica for the node that takes the session over, followed by the sequence number of the client's
-     * last committed room message. Earlier releases ignore that number.
+     * last committed room message, and by the journal. Earlier releases ignore what they do not know.
      */
     void writeForHandover(ByteBuf out) {
         write(out);
         out.writeInt(committed);
+        if (journal != null) {
+            journal.write(out);
+        }
     }
 
     static SessionReplica readHandover(byte[] bytes) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         SessionReplica replica = read(in);
         replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
+        replica.journal = in.isReadable() ? InboundJournal.read(in) : null;
         return replica;
     }
 
@@ -567,6 +599,15 @@ final class SessionReplica {
 
     void add(Set<PresenceSender> known) {
         present.addAll(known);
+    }
+
+    @Nullable
+    InboundJournal journal() {
+        return journal;
+    }
+
+    void journal(@Nullable InboundJournal ofSession) {
+        journal = ofSession;
     }
 
     DuplicateFilter duplicateFilter() {

@@ -59,6 +59,7 @@ final class SessionReplicaConverter {
         ResumableStream stream = ResumableStream.of(session);
         SessionReplica replica = ReplicaWriter.of(session).newReplica();
         replica.committed(stream.inbound().committed());
+        replica.journal(stream.inbound().journal());
         stream.unacknowledged().all().forEach(replica::add);
         replica.add(router.presenceSenders(session));
         return replica;
@@ -91,7 +92,7 @@ final class SessionReplicaConverter {
         // without a connection, and the client retries its resumption.
         Integer clientCount = isSuspended(session) ? null : acknowledged;
         ResumableStream stream = ResumableStream.of(session);
-        stream.inbound().restore(state.uncounted(), replica.handled(), replica.committed());
+        stream.inbound().restore(state.uncounted(), replica.handled(), replica.committed(), replica.journal());
         int replicated = stream.unacknowledged()
                 .restore(
                         replica.acknowledged(),

@@ -410,11 +410,19 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     /** Sends a full snapshot, which replaces any replica on the standby. Runs on the session's event loop. */
     void replicateSnapshot(ClientSession session) {
-        ByteBuf out = nextRecord(session).writeByte(ReplicaStore.SNAPSHOT);
-        SessionReplicaConverter.capture(session, router).write(out);
+        SessionReplicaConverter.capture(session, router).writeSnapshot(nextRecord(session));
         session.outbox()
                 .deferred()
                 .forEach(each -> ReplicaWriter.of(session).presenceDeferred(each, StanzaOrigin.none()));
+    }
+
+    /** Like {@link #whenReplicated}, with one stage for all records of a frame. */
+    CompletionStage<?> awaitReplicated(ClientSession session) {
+        return batcher(session.loop()).awaitReplicated();
+    }
+
+    boolean replicatesJournals() {
+        return supportsFailover() && cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
     }
 
     boolean replicatesDeferredPresence() {

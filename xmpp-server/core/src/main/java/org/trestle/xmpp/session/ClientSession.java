@@ -136,15 +136,13 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (manager.isEnabled() && (!isOpen() || lifecycle.mayHaveFailedOver())) {
             return; // Ignore the stanza. It is not counted as handled, so the client will resend it.
         }
-        if (!isClosed() && receive(stanza) == StanzaPath.ROOM_MESSAGE) {
-            manager.inbound().incrementForRoomMessage();
-        } else {
-            manager.inbound().increment();
+        if (!isClosed()) {
+            receive(stanza);
         }
+        manager.inbound().incrementOnOwnLoop();
     }
 
-    /** Returns the path of the stanza, or null if it was refused or has to wait for an earlier one. */
-    private @Nullable StanzaPath receive(Stanza stanza) {
+    private void receive(Stanza stanza) {
         context().tap().fromPeer(jid, stanza);
         Jid from = stanza.from();
         if (from != null && !from.equals(jid) && !from.equals(jid.bareJid())) {
@@ -152,13 +150,27 @@ public final class ClientSession extends Endpoint implements UserSession {
             end(StreamError.of(
                     StreamError.Condition.INVALID_FROM,
                     "this stream belongs to " + jid + " and cannot send as " + from));
-            return null;
+            return;
         }
         Stanza addressed = stanza.to() == null && !(stanza instanceof Presence) ? stanza.withTo(jid.bareJid()) : stanza;
         if (serviceRequests != null) {
             serviceRequests.sentByService(addressed, context().nanos());
         }
-        return order.receive(addressed, this);
+        manager.identify(from == null ? addressed : addressed.withFrom(null));
+        order.receive(addressed, this);
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> awaitJournal() {
+        return manager.replication().awaitJournal();
+    }
+
+    @Override
+    public void beforeHandling(StanzaPath path) {
+        // A room message reaches its recipients only through the log.
+        if (path != StanzaPath.ROOM_MESSAGE) {
+            manager.inbound().usedOtherLoops();
+        }
     }
 
     @Override
@@ -205,7 +217,7 @@ public final class ClientSession extends Endpoint implements UserSession {
     protected StreamPosition receivedPosition() {
         int number =
                 context().replication().supportsFailover() ? manager.inbound().sequenceNumber() : 0;
-        return new StreamPosition(id(), number, false);
+        return new StreamPosition(id(), number, manager.inbound().mayBeResent());
     }
 
     /** Routes a stanza with this resource as its sender. */

@@ -10,8 +10,14 @@ public interface HandledStanzaCounter {
     /** Counts the stanza that has just been handled. */
     void increment();
 
-    /** Like {@link #increment}, for a room message. It reaches its recipients only through the Raft log. */
-    void incrementForRoomMessage();
+    /** Like {@link #increment}, for a stanza that reaches no other event loop unless {@link #usedOtherLoops} says so. */
+    void incrementOnOwnLoop();
+
+    /** Records that a stanza which does not count as handled yet may have been passed to another event loop. */
+    void usedOtherLoops();
+
+    /** Returns whether the session's previous node may have handled the stanza that is being received. */
+    boolean mayBeResent();
 
     /** Returns the sequence number of the stanza being handled. It is never 0, which stands for no number. */
     int sequenceNumber();

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.session;
 
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
@@ -23,6 +25,10 @@ public interface SessionReplication {
 
     /** Runs a task once the standby has acknowledged all records written so far, or this node continues without it. */
     void whenReplicated(Runnable task);
+
+    /** Completes when the standby can recognize the client's stanzas so far. Returns null if there is nothing to wait for. */
+    @Nullable
+    CompletionStage<?> awaitJournal();
 
     /** Replicates that the client has received available or unavailable presence from a sender. */
     void presenceReceived(boolean available, Jid sender, String senderSession);

@@ -17,6 +17,9 @@ public interface StreamManagementOperations extends StreamManagementCallbacks {
 
     SessionReplication replication();
 
+    /** Gives the stanza that is being received its sequence number, and tells the standby which stanza has that number. */
+    void identify(Stanza stanza);
+
     /** Returns whether the session can outlive its connection. Thread-safe. */
     boolean isResumable();
 

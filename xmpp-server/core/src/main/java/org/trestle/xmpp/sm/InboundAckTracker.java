@@ -7,8 +7,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.PendingCommits;
+import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.session.HandledStanzaCounter;
 
 /**
@@ -102,6 +105,15 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     private boolean migrated;
 
+    /** Null while a stanza's position in the stream is its sequence number. */
+    private @Nullable InboundJournal journal;
+
+    /** The number of the first copy of the stanza that is being received, or 0 if the journal has none. */
+    private int originalNumber;
+
+    /** Whether a session that has moved without a journal has yet to request an acknowledgement, which follows its resends. */
+    private boolean isResending;
+
     InboundAckTracker(Host host) {
         this.host = host;
     }
@@ -117,7 +129,45 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     @Override
     public int sequenceNumber() {
+        if (journal != null) {
+            return originalNumber == 0 ? journal.newNumberAt(received + 1 - uncounted) : originalNumber;
+        }
         return received + 1 == 0 ? 1 : received + 1;
+    }
+
+    @Override
+    public boolean mayBeResent() {
+        return isResending || originalNumber != 0;
+    }
+
+    public @Nullable InboundJournal journal() {
+        return journal;
+    }
+
+    /** Starts the journal, unless the client may be resending stanzas that it would lack. Returns whether it has done so. */
+    public boolean startJournal() {
+        if (journal != null || (isResending && !isSettled())) {
+            return false;
+        }
+        journal = new InboundJournal(uncounted);
+        return true;
+    }
+
+    /** Determines the sequence number of the stanza that is being received. */
+    void identify(Stanza stanza) {
+        if (journal != null) {
+            originalNumber = journal.add(stanza, received + 1 - uncounted, host.nanos());
+        }
+    }
+
+    void onResumed() {
+        if (journal != null) {
+            journal.onResumed(host.nanos());
+        }
+    }
+
+    void onAckRequested() {
+        isResending = false;
     }
 
     @Override
@@ -127,18 +177,20 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     @Override
     public void increment() {
-        mayUseOtherLoops = true;
-        count();
+        usedOtherLoops();
+        incrementOnOwnLoop();
     }
 
     @Override
-    public void incrementForRoomMessage() {
-        count();
+    public void usedOtherLoops() {
+        mayUseOtherLoops = true;
     }
 
-    private void count() {
+    @Override
+    public void incrementOnOwnLoop() {
+        originalNumber = 0;
         received++;
-        if (host.isReplicated()) {
+        if (host.isReplicated() || journal != null) {
             advanceSafeCount();
         }
     }
@@ -271,6 +323,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         // Counts wrap around, so they are compared by subtraction.
         if (newSafe - safe > 0) {
             safe = newSafe;
+            if (journal != null) {
+                journal.acknowledge(safe);
+            }
         }
         if (newDelivered - delivered > 0) {
             delivered = newDelivered;
@@ -284,8 +339,14 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      * @param before the number of stanzas that were received before stream management was enabled
      * @param count the handled count in the replica
      * @param lastCommitted the sequence number of the last room message in the log, or 0 if there is none
+     * @param replicated the session's journal, or null if it has none
      */
-    public void restore(int before, int count, int lastCommitted) {
+    public void restore(int before, int count, int lastCommitted, @Nullable InboundJournal replicated) {
+        journal = replicated;
+        isResending = replicated == null;
+        if (replicated != null) {
+            replicated.continueAfter(count);
+        }
         migrated = true;
         committed = lastCommitted;
         uncounted = before;

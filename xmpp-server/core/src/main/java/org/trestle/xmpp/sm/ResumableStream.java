@@ -14,6 +14,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.SequencePosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
@@ -53,6 +54,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private volatile Duration timeout = Duration.ZERO;
 
     private boolean resending;
+    private boolean awaitsJournalSpace;
 
     /** The stanzas that the stream has queued before the result of the binding. They are rerouted if the binding fails. */
     private @Nullable List<UnacknowledgedQueue.SentStanza> awaitingBinding;
@@ -128,7 +130,24 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public void whenDurable(IntConsumer task) {
+        inbound.onAckRequested();
         inbound.whenSafe(task);
+    }
+
+    @Override
+    public void identify(Stanza stanza) {
+        replication.startJournalIfPossible();
+        InboundJournal journal = inbound.journal();
+        if (journal == null) {
+            return;
+        }
+        inbound.identify(stanza);
+        replication.replicateAdded(journal);
+        if (journal.isFull() && !awaitsJournalSpace) {
+            awaitsJournalSpace = true;
+            session.pauseReadingUntil(inbound.awaitSettled(context.timers())
+                    .thenRunAsync(() -> awaitsJournalSpace = false, session::runLater));
+        }
     }
 
     @Override
@@ -444,6 +463,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
      * and would reach the client before {@code <resumed/>}.
      */
     private void resend() {
+        inbound.onResumed();
         replication.discardWithheld();
         resending = true;
         unacknowledged.all().forEach(sent -> send(sent.stanza()));

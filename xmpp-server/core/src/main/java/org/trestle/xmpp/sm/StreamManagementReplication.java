@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.session.SessionReplication;
 
@@ -36,6 +37,12 @@ public interface StreamManagementReplication extends SessionReplication {
      * with bit 0 for the newest stanza in the queue.
      */
     void removeUnsent(BitSet ages);
+
+    /** Starts the {@link InboundJournal} of a session that has become resumable before the cluster's upgrade. */
+    void startJournalIfPossible();
+
+    /** Replicates the latest entry of the session's journal. */
+    void replicateAdded(InboundJournal journal);
 
     /** Schedules the replication of the handled and acknowledged counts. */
     void countsChanged();

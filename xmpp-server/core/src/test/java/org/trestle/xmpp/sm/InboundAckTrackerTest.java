@@ -121,7 +121,7 @@ final class InboundAckTrackerTest {
 
     @Test
     void onlyADirectStanzaNeedsABarrierOfAllEventLoops() {
-        tracker.incrementForRoomMessage();
+        tracker.incrementOnOwnLoop();
         completeAllBarriers();
         assertEquals(0, host.nodeBarriers);
 
@@ -129,9 +129,9 @@ final class InboundAckTrackerTest {
         completeAllBarriers();
         assertEquals(1, host.nodeBarriers, "the round that confirms the count stays on the session's loop");
 
-        tracker.incrementForRoomMessage();
+        tracker.incrementOnOwnLoop();
         receive(1);
-        tracker.incrementForRoomMessage();
+        tracker.incrementOnOwnLoop();
         completeBarrier();
         assertEquals(2, host.nodeBarriers, "the direct stanza has arrived during the previous round");
         receive(1);
@@ -151,7 +151,7 @@ final class InboundAckTrackerTest {
 
     @Test
     void stanzasBeforeEnablingHaveSequenceNumbersButAreNotCounted() {
-        tracker.restore(5, 0, 0);
+        tracker.restore(5, 0, 0, null);
         receive(2);
         assertEquals(2, tracker.handled());
         assertEquals(8, tracker.sequenceNumber());
@@ -234,7 +234,7 @@ final class InboundAckTrackerTest {
     @Test
     void countsWrapAroundAndSequenceNumbersSkipZero() {
         for (int start : new int[] {Integer.MAX_VALUE, -1}) {
-            tracker.restore(0, start, 0);
+            tracker.restore(0, start, 0, null);
             assertEquals(start == -1 ? 1 : Integer.MIN_VALUE, tracker.sequenceNumber());
             receive(2);
             tracker.whenSafe(acks::add);
@@ -248,7 +248,7 @@ final class InboundAckTrackerTest {
     @Test
     void aMigratedSessionRecognizesResentRoomMessages() {
         assertFalse(tracker.hasMigrated());
-        tracker.restore(0, 5, 7);
+        tracker.restore(0, 5, 7, null);
         assertTrue(tracker.hasMigrated());
         assertTrue(tracker.wasCommitted(7));
         assertFalse(tracker.wasCommitted(8));

@@ -20,7 +20,7 @@ import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 
 /**
  * Keeps the stanzas of one incoming stream in order (RFC 6120 10.1), whichever {@link StanzaPath} they take. A stanza
- * waits in four cases:
+ * waits in five cases:
  *
  * <ol>
  *   <li>An earlier change of its sender has not finished. A change has finished when every stage has completed for
@@ -30,6 +30,7 @@ import org.trestle.xmpp.endpoint.admission.CommitAdmission;
  *   <li>It goes through the log, and the other nodes have not confirmed that they have received an earlier stanza for
  *       the same recipient over the bus.
  *   <li>It needs a commit, and the stream awaits its turn in the {@link CommitAdmission}.
+ *   <li>It is not a query, and the standby could not yet recognize it if it were resent.
  * </ol>
  *
  * <p>Consecutive messages on one path therefore never wait for each other. The {@link Scope} decides which later stanzas
@@ -84,6 +85,17 @@ public final class SenderStanzaSequencer {
             return null;
         }
 
+        /**
+         * Completes when the standby has the journal entry of the stanza that is being received. Returns null if there
+         * is nothing to wait for.
+         */
+        default @Nullable CompletionStage<?> awaitJournal() {
+            return null;
+        }
+
+        /** Announces the path of the stanza that {@link #handle} gets next. */
+        default void beforeHandling(StanzaPath path) {}
+
         /** Handles a stanza once it can no longer overtake an earlier one. */
         void handle(Stanza stanza);
 
@@ -113,6 +125,7 @@ public final class SenderStanzaSequencer {
             boolean isForEmptyRoom,
             Sender sender,
             StreamPosition position,
+            @Nullable CompletionStage<?> journaled,
             CompletableFuture<Void> handled,
             List<CompletionStage<?>> work) {}
 
@@ -171,6 +184,7 @@ public final class SenderStanzaSequencer {
     private @Nullable CompletionStage<?> busConfirmation;
     private boolean confirmingUrgently;
     private boolean preparing;
+    private @Nullable CompletionStage<?> lastJournaled;
     private boolean awaitingFailover;
     private boolean awaitingServiceFailover;
 
@@ -193,20 +207,19 @@ public final class SenderStanzaSequencer {
     }
 
     /**
-     * Handles a stanza that has just been received, now or as soon as it cannot overtake an earlier one on which it
-     * depends.
-     *
-     * @return the path on which the stanza was handled, or null if it has to wait
+     * Handles a stanza that has just been received, now or as soon as it cannot overtake an earlier one on which it depends.
      */
-    public @Nullable StanzaPath receive(Stanza stanza, Sender sender) {
+    public void receive(Stanza stanza, Sender sender) {
         StanzaPath path = pathOf(stanza, sender);
         List<Jid> keys = keysOf(stanza, path, sender);
-        if ((deferred == null || (waiting != null && mayOvertake(stanza, path, keys, waiting)))
+        CompletionStage<?> journaled = path.usesBus() || path.usesLog() ? sender.awaitJournal() : null;
+        if (journaled == null
+                && (deferred == null || (waiting != null && mayOvertake(stanza, path, keys, waiting)))
                 && mayStart(stanza, keys, path)
                 && !awaitsFailover(stanza, path, sender)
                 && isPrepared(stanza, sender)) {
             handle(stanza, path, keys, sender);
-            return path;
+            return;
         }
         if (deferred == null) {
             deferred = new ArrayList<>();
@@ -222,9 +235,13 @@ public final class SenderStanzaSequencer {
                 isForEmptyRoom(stanza, path, keys),
                 sender,
                 sender.defer(stanza, handled),
+                journaled,
                 handled,
                 new ArrayList<>(0)));
-        return null;
+        if (journaled != null && !journaled.equals(lastJournaled)) {
+            lastJournaled = journaled;
+            after(journaled, () -> {});
+        }
     }
 
     /**
@@ -422,6 +439,7 @@ public final class SenderStanzaSequencer {
         List<CompletionStage<?>> work = path.mayCommit() ? new ArrayList<>(1) : null;
         currentWork = work;
         handlingMessage = path.usesLog() && !path.isExclusive();
+        sender.beforeHandling(path);
         try {
             sender.handle(stanza);
         } finally {
@@ -607,7 +625,8 @@ public final class SenderStanzaSequencer {
 
     /** Handles a deferred stanza, or returns false if it still has to wait. */
     private boolean start(Deferred next, @Nullable Obstacles earlier) {
-        if ((next.isForEmptyRoom && emptyRoomsMustWait())
+        if ((next.journaled != null && !next.journaled.toCompletableFuture().isDone())
+                || (next.isForEmptyRoom && emptyRoomsMustWait())
                 || (earlier != null && earlier.block(next.keys, next.stanza instanceof Message))) {
             return false;
         }

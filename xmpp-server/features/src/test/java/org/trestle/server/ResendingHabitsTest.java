@@ -1,0 +1,150 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.route.bus.FrameType;
+
+/** Whatever a client resends after a failover, each of its stanzas arrives once, on every path. */
+final class ResendingHabitsTest extends ArchiveFixture {
+    private static final String DELAY = "<delay xmlns='urn:xmpp:delay' stamp='2020-01-01T00:00:00Z'/>";
+
+    private enum Path {
+        DIRECT(Message.Type.HEADLINE, BOB + "/b"),
+        ARCHIVED(Message.Type.CHAT, BOB),
+        OFFLINE(Message.Type.CHAT, BOB),
+        ROOM(Message.Type.GROUPCHAT, RoomClients.ROOM),
+        COMPONENT(Message.Type.HEADLINE, "cb1.trestle.test");
+
+        final Message.Type type;
+        final String to;
+
+        Path(Message.Type type, String to) {
+            this.type = type;
+            this.to = to;
+        }
+
+        /** Sends one message for each letter. */
+        void send(Peer from, String letters, String extension) {
+            letters.chars()
+                    .forEach(each -> RoomFixture.sends(from, type, to, "<body>" + (char) each + "</body>" + extension));
+        }
+    }
+
+    static Stream<Arguments> habits() {
+        return Stream.of(Path.values())
+                .flatMap(path -> Stream.of(
+                        Arguments.of(path, "", ""), Arguments.of(path, "b", ""), Arguments.of(path, "abc", DELAY)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("habits")
+    void onlyTheSameStanzaIsADuplicate(Path path, String resent, String extension) throws Exception {
+        Peer recipient = path == Path.COMPONENT ? cluster.node(1).component("cb1") : bob;
+        if (path == Path.ROOM) {
+            RoomClients.joinAll(alice, bob, cluster.node(2).client("carol", "c"));
+        } else if (path == Path.OFFLINE) {
+            bobLeaves();
+        }
+        String id = enabled(alice);
+        cluster.timers.advance(Duration.ofSeconds(1)); // This confirms Alice's presence, for which the log would wait.
+        cluster.settleAll();
+        cluster.node(0).barriersBlocked = true;
+        path.send(alice, "abc", "");
+        if (path == Path.OFFLINE) {
+            TestCluster.awaitCondition(
+                    "the messages are stored",
+                    () -> cluster.node(1).tables.rows(OFFLINE).size() == 3);
+        } else {
+            expect(recipient, "abc");
+        }
+        loseNode(0);
+
+        Peer again = resumed(alice, 2, id, 0, 0);
+        path.send(again, resent, extension);
+        path.send(again, "xaz", "");
+
+        if (path == Path.OFFLINE) {
+            assertEquals(resent.length() + 3, TestCluster.await(again.safe()));
+            recipient = cluster.node(1).client("bob", "b");
+            recipient.ignoresPresence = true;
+            expect(recipient.send(Presence.of(Presence.Type.AVAILABLE, null, null)), "abc");
+        }
+        expect(recipient, "xaz");
+    }
+
+    @Test
+    void aSecondFailoverInTheMiddleOfResendingRepeatsNothing() throws Exception {
+        String id = enabled(alice);
+        cluster.node(0).barriersBlocked = true;
+        Path.DIRECT.send(alice, "abc", "");
+        expect(bob, "abc");
+        loseNode(0);
+        Peer second = resumed(alice, 2, id, 0, 0);
+        cluster.node(2).barriersBlocked = true;
+        Path.DIRECT.send(second, "a", DELAY);
+        loseNode(2);
+
+        Path.DIRECT.send(resumed(alice, 1, id, 0, 0), "abcx", DELAY + DELAY);
+
+        expect(bob, "x");
+    }
+
+    @Test
+    void aPingAheadOfTheResentStanzasDoesNotMakeThemNew() throws Exception {
+        String id = enabled(alice);
+        cluster.node(0).barriersBlocked = true;
+        Path.DIRECT.send(alice, "aa", "");
+        expect(bob, "aa");
+        loseNode(0);
+        Peer again = resumed(alice, 2, id, 0, 0);
+
+        new IqRequester(again).result(Iq.Type.GET, TestCluster.DOMAIN, "<ping xmlns='urn:xmpp:ping'/>");
+        Path.DIRECT.send(again, "aaax", "");
+
+        expect(bob, "ax");
+    }
+
+    @Test
+    void aStanzaHasNoEffectBeforeTheStandbyCanRecognizeIt() throws Exception {
+        String id = enabled(alice);
+        cluster.settle();
+        cluster.node(0).dropsFrames = FrameType::isReplication;
+        Path.DIRECT.send(alice, "a", "");
+        loseNode(0);
+
+        Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "ax", "");
+
+        expect(bob, "ax");
+    }
+
+    @Test
+    void aSessionFromBeforeTheUpgradeStartsItsJournal() throws Exception {
+        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_READ_CONDITIONS);
+        String id = enabled(alice);
+        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_FENCED_DELIVERY);
+        cluster.node(0).barriersBlocked = true;
+        Path.DIRECT.send(alice, "ab", "");
+        expect(bob, "ab");
+        loseNode(0);
+
+        Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "bxy", "");
+
+        expect(bob, "xy");
+    }
+
+    private static void expect(Peer recipient, String letters) throws Exception {
+        for (int i = 0; i < letters.length(); i++) {
+            recipient.expectMessage(letters.substring(i, i + 1));
+        }
+    }
+}
