@@ -69,6 +69,7 @@ final class LauncherArgumentsTest {
         assertEquals("DoctorMain|--json|--config=x", runs("--config=x", "doctor", "--json"));
         assertEquals("Main|--config|x|--node|y", runs("--config", "x", "--node", "y", "run"));
         assertEquals("BackupMain|check|a.bak|--node|x", runs("--node", "x", "backup", "check", "a.bak"));
+        assertEquals("ConfigMain|check|--config|x", runs("--config", "x", "config", "check"));
         assertEquals("TurnMain|--config|x", runs("--config", "x", "turn"));
     }
 

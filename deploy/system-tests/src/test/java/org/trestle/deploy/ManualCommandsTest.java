@@ -32,6 +32,7 @@ final class ManualCommandsTest {
     private static final List<String> LOCAL = Stream.of(
                     "run",
                     "doctor",
+                    "config check",
                     "prepare",
                     "version",
                     "completion",

@@ -15,7 +15,8 @@ import org.trestle.runtime.console.Usage;
  */
 public final class ShellCompletion {
     /** The subcommands that {@code trestle} handles without a node's console. */
-    private static final List<String> BUILT_IN = List.of("completion", "doctor", "help", "manual", "prepare", "run");
+    private static final List<String> BUILT_IN =
+            List.of("completion", "config", "doctor", "help", "manual", "prepare", "run");
 
     private static final String FILE = "@file";
 
@@ -76,6 +77,8 @@ public final class ShellCompletion {
         next.put("completion", new TreeSet<>());
         next.put("manual", new TreeSet<>(Manual.PAGES));
         next.put("run", new TreeSet<>(List.of("--config", "--node")));
+        next.put("config", new TreeSet<>(List.of("check")));
+        next.put("config check", new TreeSet<>(List.of("--config", "--node", "--json")));
         next.put("doctor", new TreeSet<>(List.of("--config", "--node", "--json")));
         StringBuilder file = new StringBuilder(HEAD);
         next.forEach((words, all) -> file.append("    '")

@@ -8,7 +8,7 @@ import org.trestle.runtime.ports.PortCheck;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Checks the ports of a relay before it starts or moves. */
-final class RelayPortCheck {
+public final class RelayPortCheck {
     private RelayPortCheck() {}
 
     /**
@@ -25,7 +25,8 @@ final class RelayPortCheck {
         PortCheck.checkDatagrams(ports);
     }
 
-    private static List<PortCheck.Port> ports(RelayAddressPlan plan) {
+    /** Returns the ports on which a relay with this plan listens. */
+    public static List<PortCheck.Port> ports(RelayAddressPlan plan) {
         List<PortCheck.Port> ports = new ArrayList<>();
         for (InetAddress address : plan.listen()) {
             ports.add(new PortCheck.Port("TURN", address, plan.port(), "trestle.turn.port"));

@@ -38,6 +38,7 @@ public final class CommandLineClient {
             trestle turn --config FILE                 runs a standalone TURN relay
             trestle bridge --config FILE               runs the call bridge that hosts spaces
             trestle edge init | run [--config FILE]    prepares and runs an edge in the DMZ ("trestle edge --help")
+            trestle config check [--config FILE]       checks a node's configuration without starting anything
             trestle doctor [--config FILE]             diagnoses problems, even when no node is running
             trestle data set-aside [--node DIR]        makes a stopped node a new one, and keeps its data
             trestle version                            prints the installed version and its commit

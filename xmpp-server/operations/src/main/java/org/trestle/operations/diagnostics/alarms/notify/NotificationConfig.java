@@ -2,6 +2,7 @@ package org.trestle.operations.diagnostics.alarms.notify;
 
 import jakarta.mail.internet.AddressException;
 import jakarta.mail.internet.InternetAddress;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -122,6 +123,24 @@ public record NotificationConfig(
                 options.count("trestle.alarms.per-hour", 1, 1000),
                 mail(options),
                 webhook(options));
+    }
+
+    /** Reads the files that the options name. The node itself reads them only when it sends a notification. */
+    public void checkFiles() throws IOException {
+        if (mail != null) {
+            checkFiles(mail.bundle(), "trestle.alarms.mail.bundle", mail.password(), "password");
+        }
+        if (webhook != null) {
+            checkFiles(webhook.bundle(), "trestle.alarms.webhook.bundle", webhook.secret(), "secret");
+        }
+    }
+
+    private static void checkFiles(@Nullable Path bundle, String option, @Nullable Path secret, String subject)
+            throws IOException {
+        NotificationCredentialFiles.trust(bundle, option);
+        if (secret != null) {
+            NotificationCredentialFiles.secret(secret, subject);
+        }
     }
 
     private static @Nullable Mail mail(Options options) throws ConfigurationException {
