@@ -290,7 +290,8 @@ final class NodeCore {
         hooks.add(new RestartSlotCommands(
                 cluster,
                 timers,
-                () -> drain.hasResumedStandbyRole() && runtime.store.health().isComplete()));
+                () -> drain.hasResumedStandbyRole() && runtime.store.health().isComplete(),
+                hooks::subsystems));
         hooks.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
                 cluster,
                 drain,

@@ -88,7 +88,7 @@ final class WitnessWiring {
         ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, null);
         MachineCommands machines = new MachineCommands(
                 cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
-        RestartSlotCommands restarts = new RestartSlotCommands(cluster, cluster.timers(), () -> true);
+        RestartSlotCommands restarts = new RestartSlotCommands(cluster, cluster.timers(), () -> true, List::of);
         started.add(restarts.name(), restarts);
         restarts.start();
         CommandDispatcher commands = new CommandDispatcher(

@@ -562,7 +562,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new PubSubCommands(cluster(), new FakePubSub()));
         NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers()));
         fakes.add(new DrainCommands(drain));
-        fakes.add(new RestartSlotCommands(cluster(), new FrozenTimers(), () -> true));
+        fakes.add(new RestartSlotCommands(cluster(), new FrozenTimers(), () -> true, List::of));
         fakes.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),
                 drain,

@@ -51,6 +51,25 @@ final class StopCommandTest {
         assertEquals(expected, run("service", "self", 0));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "turn, 1, restart-slot take",
+        "restart, 0, 'restart-slot take, restart-slot take --force --wait 5m, drain --wait 60s'"
+    })
+    void onlyARestartThatCannotBeCancelledFollowsAnIncompleteOne(String mode, int exit, String expected)
+            throws Exception {
+        stubNode(true, REPLICATING, "healthy");
+        stub("trestle", """
+                shift
+                case $* in
+                  'status --json') echo '%s' ;;
+                  'restart-slot status'*) echo '{"holder":null,"incomplete":"b has lost a service"}' ;;
+                  *) echo "$*" >>'%s'; [ "$*" != 'restart-slot take' ] ;;
+                esac""".formatted(REPLICATING, calls));
+
+        assertEquals(expected, run(mode, "", exit));
+    }
+
     @Test
     void doesNothingForANodeThatHasDied() throws Exception {
         stubNode(true, REPLICATING, "healthy");

@@ -12,6 +12,7 @@ public final class SshListenerStatus {
         System.setProperty("org.apache.sshd.security.provider.BC.useNamed", "false");
     }
 
+    static final String OPEN = "open";
     static final String NO_ACCOUNTS = "closed: no account has SSH access";
 
     private final int port;

@@ -24,6 +24,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.CompletionSuggester;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.PkiDirectory;
 import org.trestle.runtime.ports.ListenAddresses;
@@ -99,6 +100,14 @@ public final class SshService implements Subsystem {
     }
 
     @Override
+    public List<ServiceState> services() {
+        String state = portState.state();
+        return portState.port() == 0 || !callers.any()
+                ? List.of()
+                : List.of(new ServiceState("SSH", state.equals(SshListenerStatus.OPEN) ? null : state));
+    }
+
+    @Override
     public void start() throws ConsoleException {
         if (portState.port() == 0) {
             return;
@@ -151,7 +160,7 @@ public final class SshService implements Subsystem {
                     addresses,
                     portState.port(),
                     new SshEndpoint.Dependencies(portState.key(), logins, dependencies.journal(), shell, threads));
-            portState.setState("open");
+            portState.setState(SshListenerStatus.OPEN);
             monitor.succeeded();
             log.info(
                     "listening for SSH on {} port {}; this node's key is {}",

@@ -31,6 +31,7 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -65,6 +66,14 @@ public final class LdapCommands implements Subsystem {
     @Override
     public String name() {
         return "LDAP";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        return store.list().stream()
+                .map(LdapSettings::domain)
+                .map(domain -> ServiceState.probe("LDAP of " + domain, () -> service.connectionFailure(domain)))
+                .toList();
     }
 
     @Override

@@ -120,6 +120,17 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
         return new LdapDomain(settings, cluster, accounts, vcards, rosters, timers);
     }
 
+    /** Connects to a domain's directory on the calling thread, and returns why that has failed, or null. */
+    @Nullable
+    String connectionFailure(String domain) throws ConsoleException {
+        try {
+            domain(domain).client().call(LdapLoginStep.Trace.NONE, session -> true);
+            return null;
+        } catch (LdapFailure failure) {
+            return failure.description();
+        }
+    }
+
     /** Synchronizes a domain on the calling thread, and updates its alarms. */
     LdapDomain.SyncReport synchronize(String domain, Set<SyncPlan.Approval> approvals)
             throws LdapFailure, ConsoleException {

@@ -26,6 +26,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -89,6 +90,20 @@ final class OidcCommands implements Subsystem {
     @Override
     public String name() {
         return "single sign-on";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        return store.get() == null ? List.of() : List.of(new ServiceState("single sign-on", providerFailure()));
+    }
+
+    private @Nullable String providerFailure() {
+        try {
+            providers.reload();
+            return null;
+        } catch (SignInFailure failure) {
+            return failure.description();
+        }
     }
 
     @Override

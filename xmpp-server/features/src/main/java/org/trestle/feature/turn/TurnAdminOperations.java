@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.settings.LocalTurnSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -28,6 +29,11 @@ public interface TurnAdminOperations {
     /** Returns whether the relay will start only when this node has joined its cluster. */
     default boolean awaitsCluster() {
         return false;
+    }
+
+    /** Tests the relay, if it is enabled. Blocks. */
+    default List<ServiceState> services() {
+        return List.of();
     }
 
     /** Returns the settings that apply only to this node's relay. */

@@ -19,6 +19,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.net.ServerIdentity;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.network.HostNetworkMonitor;
 import org.trestle.runtime.pki.CertificateProblem;
@@ -39,6 +40,7 @@ import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.net.RelayServer;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
+import org.trestle.turn.probe.RelayProbeResult;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.Transport;
@@ -344,6 +346,36 @@ public final class TurnService implements TurnAdminOperations {
     @Override
     public boolean awaitsCluster() {
         return relay.awaitsCluster();
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        if (!enabled()) {
+            return List.of();
+        }
+        boolean running = relay.relay() != null;
+        List<ServiceState> states = new ArrayList<>();
+        states.add(new ServiceState("TURN relay", running ? null : statusMessage(null)));
+        if (running) {
+            states.add(ServiceState.of("TURN addresses", addressProblems()));
+            states.add(ServiceState.of(
+                    "TURN certificate",
+                    certificateProblems().stream()
+                            .filter(problem -> problem.kind() == CertificateProblem.Kind.NAME_MISSING)
+                            .map(CertificateProblem::message)
+                            .toList()));
+            if (!relay.draining().isDraining()) {
+                states.add(ServiceState.probe("TURN forwarding", this::forwardingFailure));
+            }
+        }
+        return states;
+    }
+
+    private @Nullable String forwardingFailure() throws ConsoleException {
+        String self = dependencies.cluster().self().value();
+        RelayProbeResult result =
+                probe(self, self, List.of(Protocol.UDP)).get(0).verdict();
+        return result.outcome() == RelayProbeResult.Outcome.RELAYED ? null : result.message();
     }
 
     private @Nullable RelayAddressPlan planOrNull() {

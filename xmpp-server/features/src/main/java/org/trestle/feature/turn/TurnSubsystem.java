@@ -10,6 +10,7 @@ import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -37,6 +38,11 @@ public final class TurnSubsystem implements Subsystem {
     @Override
     public String name() {
         return "turn";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        return turn.services();
     }
 
     @Override

@@ -39,6 +39,7 @@ import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -141,6 +142,15 @@ public final class UploadCommands implements Subsystem {
     @Override
     public String name() {
         return "uploads";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        if (uploads.settings.bucket() == null) {
+            return List.of();
+        }
+        uploads.bucket.check();
+        return List.of(new ServiceState("S3", uploads.bucket.failure()));
     }
 
     @Override

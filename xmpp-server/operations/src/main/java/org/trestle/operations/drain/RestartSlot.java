@@ -2,6 +2,7 @@ package org.trestle.operations.drain;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,7 +28,7 @@ import org.trestle.cluster.api.Tables;
  * ignore the row, so the slot works at every feature level. Thread-safe.
  */
 final class RestartSlot {
-    /** After this time any member releases the slot, so that a holder that never returns does not block the others. */
+    /** After this time any member releases the slot, so that an abandoned restart does not block the others. */
     static final Duration MAX_HOLD_TIME = Duration.ofMinutes(5);
 
     private static final Logger log = LoggerFactory.getLogger(RestartSlot.class);
@@ -77,6 +78,11 @@ final class RestartSlot {
         return holder.node().equals(cluster.self().value());
     }
 
+    boolean isHeldByThisProcess() {
+        Holder holder = holder();
+        return holder != null && holder.process().equals(process);
+    }
+
     String nameOf(Holder holder) {
         Peer member = member(holder);
         return member == null ? holder.node() : member.name();
@@ -89,14 +95,21 @@ final class RestartSlot {
                 .orElse(null);
     }
 
-    /** Takes the slot if its holder is still {@code expected}, and returns whether it has done so. */
-    CompletionStage<Boolean> take(@Nullable Holder expected, boolean returns) {
+    /**
+     * Takes the slot if its holder is still {@code expected}, and returns whether it has done so.
+     *
+     * @param working the services that must work again after the restart
+     */
+    CompletionStage<Boolean> take(@Nullable Holder expected, boolean returns, Set<String> working) {
         byte[] value = FORMAT.write(out -> {
             out.writeUTF(cluster.self().value());
             out.writeUTF(process);
             out.writeBoolean(returns);
         });
-        return commit(Change.of().put(Sites.TABLE, KEY, value, expected == null ? Change.ABSENT : expected.version()));
+        Change.Builder change =
+                Change.of().put(Sites.TABLE, KEY, value, expected == null ? Change.ABSENT : expected.version());
+        new IncompleteRestarts(cluster).begin(change, returns, working);
+        return commit(change);
     }
 
     /** Releases the slot if it still has this holder, and returns whether it has done so. */

@@ -3,12 +3,17 @@ package org.trestle.operations.drain;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.drain.RestartSlotRequest.Outcome;
+import org.trestle.operations.drain.RestartSlotRequest.Purpose;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -22,30 +27,51 @@ import org.trestle.runtime.shell.ConsoleException;
 /** The {@code node restart-slot} commands, with which the members take turns to restart. */
 public final class RestartSlotCommands implements Subsystem {
     private static final String STOP = "--stop";
+    private static final String FORCE = "--force";
     private static final String WAIT = "--wait";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     /** {@code TimeoutStopSec} in {@code trestle.service} must cover this time and a drain. */
     private static final Duration DEFAULT_WAIT = Duration.ofMinutes(15);
 
-    private record Report(@Nullable String holder) {
-        static final OutputFields<Report> FIELDS =
-                OutputFields.<Report>of().with("Held by", "holder", OutputSchema.TEXT, Report::holder);
+    private record Report(@Nullable String holder, List<String> incomplete, boolean incompleteHere) {
+        static final OutputFields<Report> FIELDS = OutputFields.<Report>of()
+                .with("Held by", "holder", OutputSchema.TEXT, Report::holder)
+                .optional(
+                        "Incomplete",
+                        "incomplete",
+                        OutputSchema.TEXT,
+                        report -> report.incomplete().isEmpty() ? null : String.join("; ", report.incomplete()))
+                .optional("incompleteHere", OutputSchema.FLAG, report -> report.incompleteHere() ? true : null);
     }
 
     private final Cluster cluster;
     private final Timers timers;
     private final RestartSlot slot;
+    private final IncompleteRestarts restarts;
+    private final RestartVerifier verifier;
+    private final ExecutorService checks = BoundedExecutors.create("restart-check", 1, 1);
 
     /**
      * Creates the commands.
      *
-     * @param recovered whether this member's services run and its store is complete; must not block
+     * @param recovered whether this member's replicas and its store are complete; must not block
+     * @param subsystems supplies the subsystems whose services a restart must not lose
      */
-    public RestartSlotCommands(Cluster cluster, Timers timers, BooleanSupplier recovered) {
+    public RestartSlotCommands(
+            Cluster cluster, Timers timers, BooleanSupplier recovered, Supplier<List<Subsystem>> subsystems) {
         this.cluster = cluster;
         this.timers = timers;
         this.slot = new RestartSlot(cluster, timers, recovered);
+        this.restarts = new IncompleteRestarts(cluster);
+        this.verifier = new RestartVerifier(
+                cluster,
+                timers,
+                slot,
+                () -> subsystems.get().stream()
+                        .flatMap(each -> each.services().stream())
+                        .toList(),
+                checks);
     }
 
     @Override
@@ -63,30 +89,30 @@ public final class RestartSlotCommands implements Subsystem {
                 CommandDefinition.readOnly(
                         "node restart-slot status",
                         "",
-                        "shows which node holds the restart slot, with which the nodes take turns to restart",
+                        "shows which node holds the restart slot, with which the nodes take turns, and which restarts are incomplete",
                         Report.FIELDS,
                         (commands, request) -> commands.report()),
                 CommandDefinition.change(
                         "node restart-slot take",
-                        "[--wait TIME] [--stop]",
-                        "waits up to 15 minutes for this node's turn to restart; --stop: the node will stay down",
+                        "[--wait TIME] [--stop] [--force]",
+                        "waits up to 15 minutes for this node's turn to restart; --stop: the node will stay down; --force: even if another restart is incomplete",
                         RestartSlotCommands::take),
                 CommandDefinition.change(
                         "node restart-slot release",
                         "",
-                        "frees the restart slot after a restart that was abandoned",
+                        "frees the restart slot after a restart that was abandoned, and accepts incomplete restarts",
                         (commands, request) -> commands.release()));
     }
 
     private Report report() {
         RestartSlot.Holder holder = slot.holder();
-        return new Report(holder == null ? null : slot.nameOf(holder));
+        return new Report(holder == null ? null : slot.nameOf(holder), restarts.descriptions(), restarts.own() != null);
     }
 
     private Confirmation take(ConsoleRequest request) throws ConsoleException {
         Duration timeout = request.has(WAIT) ? DrainCommands.time(request.option(WAIT)) : DEFAULT_WAIT;
-        RestartSlotRequest waiting =
-                new RestartSlotRequest(slot, cluster, timers, !request.has(STOP), timeout, request::progress);
+        RestartSlotRequest waiting = new RestartSlotRequest(
+                slot, cluster, timers, purpose(request), verifier::workingServices, timeout, request::progress);
         Outcome outcome = waiting.attempt();
         while (outcome == Outcome.WAITING) {
             CompletableFuture<Void> pause = new CompletableFuture<>();
@@ -101,24 +127,44 @@ public final class RestartSlotCommands implements Subsystem {
                         : "this node needs no restart slot, because it is alone or has no quorum");
     }
 
+    private static Purpose purpose(ConsoleRequest request) {
+        if (request.has(STOP)) {
+            return Purpose.STOP;
+        }
+        return request.has(FORCE) ? Purpose.FORCED_RESTART : Purpose.RESTART;
+    }
+
     private Confirmation release() throws ConsoleException {
+        List<IncompleteRestarts.Restart> incomplete = restarts.all();
+        if (!incomplete.isEmpty()) {
+            awaitRelease(restarts.delete(incomplete));
+        }
         RestartSlot.Holder holder = slot.holder();
-        if (holder != null && !Await.appliedEverywhere(cluster, slot.release(holder, "an operator requested it"))) {
+        if (holder != null) {
+            awaitRelease(slot.release(holder, "an operator requested it"));
+        }
+        return Confirmation.of("the restart slot is free");
+    }
+
+    private void awaitRelease(CompletionStage<Boolean> release) throws ConsoleException {
+        if (!Await.appliedEverywhere(cluster, release)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "the restart slot has just changed, so it was not released; "
                             + "\"trestle node restart-slot status\" shows its holder");
         }
-        return Confirmation.of("the restart slot is free");
     }
 
     @Override
     public void start() {
         slot.watch();
+        verifier.start();
     }
 
     @Override
     public void close() {
         slot.close();
+        verifier.close();
+        checks.shutdownNow();
     }
 }

@@ -1,11 +1,14 @@
 package org.trestle.operations.drain;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -18,6 +21,10 @@ final class RestartSlotRequest {
     /** A shorter loss of the quorum may be an election, which must not let all waiting members stop at once. */
     static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(10);
 
+    private static final String WAIT_REMEDY = "try again when \"xmpp cluster status\" shows all nodes up";
+    private static final String REPAIR_REMEDY =
+            "repair that node first, or accept its state with \"trestle node restart-slot release\"";
+
     enum Outcome {
         WAITING,
         TAKEN,
@@ -25,35 +32,48 @@ final class RestartSlotRequest {
         NOT_NEEDED
     }
 
+    enum Purpose {
+        RESTART,
+        /** A restart that does not wait for {@link IncompleteRestarts}. */
+        FORCED_RESTART,
+        /** A stop waits only for the slot, so that a whole cluster can be switched off. */
+        STOP
+    }
+
     private final RestartSlot slot;
     private final Cluster cluster;
     private final Timers timers;
     private final DrainingNodes draining;
-    private final boolean returns;
+    private final IncompleteRestarts restarts;
+    private final Purpose purpose;
+    private final Supplier<Set<String>> workingServices;
     private final Duration timeout;
     private final Predicate<String> progress;
     private final long startNanos;
     private long lastServingNanos;
     private long lastHeldNanos;
     private String lastReason = "";
+    private @Nullable Set<String> working;
 
     /**
-     * @param returns false for a stop without a restart. It does not wait for members that are down, so that a whole
-     *     cluster can be switched off.
+     * @param workingServices tests this member's services, and returns the names of those that work
      * @param progress shows a line to the operator, and returns false if the operator has disconnected
      */
     RestartSlotRequest(
             RestartSlot slot,
             Cluster cluster,
             Timers timers,
-            boolean returns,
+            Purpose purpose,
+            Supplier<Set<String>> workingServices,
             Duration timeout,
             Predicate<String> progress) {
         this.slot = slot;
         this.cluster = cluster;
         this.timers = timers;
         this.draining = new DrainingNodes(cluster.tables());
-        this.returns = returns;
+        this.restarts = new IncompleteRestarts(cluster);
+        this.purpose = purpose;
+        this.workingServices = workingServices;
         this.timeout = timeout;
         this.progress = progress;
         this.startNanos = timers.nanos();
@@ -63,8 +83,7 @@ final class RestartSlotRequest {
 
     /** Tries once to take the slot. Throws when a timeout has expired. */
     Outcome attempt() throws ConsoleException {
-        ClusterStatus status = cluster.status();
-        if (status.peers().size() <= 1) {
+        if (cluster.status().peers().size() <= 1) {
             return Outcome.NOT_NEEDED;
         }
         if (!cluster.serving()) {
@@ -72,30 +91,44 @@ final class RestartSlotRequest {
                     ? Outcome.NOT_NEEDED
                     : waitBecause("this node has no quorum");
         }
+        if (working == null) {
+            working = workingServices.get();
+        }
         lastServingNanos = timers.nanos();
         RestartSlot.Holder holder = slot.holder();
         if (holder != null && !slot.isSelf(holder)) {
             lastHeldNanos = timers.nanos();
             return waitBecause(slot.nameOf(holder) + (holder.returns() ? " is restarting" : " is stopping"));
         }
-        NodeStopCheck check = new NodeStopCheck(status, draining);
+        boolean returns = purpose != Purpose.STOP;
+        NodeStopCheck check = new NodeStopCheck(cluster.status(), draining);
         String objection = check.objection();
         if (returns && objection != null && !check.areOthersAvailable()) {
             if (hasElapsed(lastHeldNanos, MEMBER_TIMEOUT)) {
-                throw refusal(objection);
+                throw refusal(objection, WAIT_REMEDY);
             }
             return waitBecause(objection);
+        }
+        // A member whose own restart is incomplete may always restart, because that is how it gets the correction.
+        List<String> incomplete = restarts.descriptions();
+        if (purpose == Purpose.RESTART && !incomplete.isEmpty() && restarts.own() == null) {
+            lastHeldNanos = timers.nanos();
+            return waitBecause(incomplete.get(0), REPAIR_REMEDY);
         }
         if (!lastReason.isEmpty()) {
             report("the restart slot is free"); // A command that was interrupted meanwhile must not take it.
         }
-        boolean taken = Await.withoutTimeout(slot.take(holder, returns).exceptionally(unavailable -> false));
+        boolean taken = Await.withoutTimeout(slot.take(holder, returns, working).exceptionally(unavailable -> false));
         return taken ? Outcome.TAKEN : waitBecause("the cluster has not accepted this node's request");
     }
 
     private Outcome waitBecause(String reason) throws ConsoleException {
+        return waitBecause(reason, WAIT_REMEDY);
+    }
+
+    private Outcome waitBecause(String reason, String remedy) throws ConsoleException {
         if (hasElapsed(startNanos, timeout)) {
-            throw refusal(reason);
+            throw refusal(reason, remedy);
         }
         if (!reason.equals(lastReason)) {
             lastReason = reason;
@@ -106,7 +139,7 @@ final class RestartSlotRequest {
 
     private void report(String line) throws ConsoleException {
         if (!progress.test(line)) {
-            throw refusal("the command was interrupted");
+            throw refusal("the command was interrupted", WAIT_REMEDY);
         }
     }
 
@@ -114,10 +147,8 @@ final class RestartSlotRequest {
         return timers.nanos() - sinceNanos >= duration.toNanos();
     }
 
-    private static ConsoleException refusal(String reason) {
+    private static ConsoleException refusal(String reason, String remedy) {
         return new ConsoleException(
-                ErrorCategory.BUSY,
-                "this node did not get the restart slot: " + reason
-                        + "; try again when \"xmpp cluster status\" shows all nodes up");
+                ErrorCategory.BUSY, "this node did not get the restart slot: " + reason + "; " + remedy);
     }
 }

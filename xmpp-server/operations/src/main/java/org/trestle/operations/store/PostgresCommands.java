@@ -27,6 +27,7 @@ import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.postgres.PostgresAdminOperations;
@@ -117,6 +118,12 @@ public final class PostgresCommands implements Subsystem {
     @Override
     public String name() {
         return "PostgreSQL";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        Status status = status();
+        return status.settings() == null ? List.of() : List.of(new ServiceState("PostgreSQL", status.problem()));
     }
 
     @Override

@@ -2,6 +2,7 @@ package org.trestle.operations.web;
 
 import java.util.List;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -16,6 +17,11 @@ public final class WebServerSubsystem implements Subsystem {
     @Override
     public String name() {
         return "web";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        return web.services();
     }
 
     @Override

@@ -10,7 +10,9 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -25,6 +27,7 @@ import org.trestle.admin.web.login.LoginRoute;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.admin.web.pages.PageFiles;
 import org.trestle.admin.web.pages.PageRoute;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.feature.apiv1.ApiV1OpenApiWriter;
 import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.hostmeta.HostMetaRoute;
@@ -52,6 +55,7 @@ import org.trestle.operations.xmpp.XmppConfig;
 import org.trestle.operations.xmpp.XmppService;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.ports.ListenAddresses;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -69,6 +73,7 @@ public final class WebService {
     private final HttpServer plain;
     private final List<SharedPortProtocol> protocols;
     private final List<SharedPort> ports = new ArrayList<>();
+    private final Map<String, ServiceState> states = new ConcurrentHashMap<>();
 
     /**
      * The dependencies of the server.
@@ -242,6 +247,7 @@ public final class WebService {
                 web.balancers().rules(List.of(), web.proxies()),
                 ProtocolDetectionLimits.DEFAULT.withGate(gate),
                 buffers);
+        List<String> failures = new ArrayList<>();
         for (InetAddress address :
                 ListenAddresses.of(List.of(config.listen().address())).addresses()) {
             try {
@@ -250,13 +256,26 @@ public final class WebService {
                         .join());
                 log.info("listening for {} on {} port {}", protocol, address.getHostAddress(), port);
             } catch (CompletionException bindFailure) {
-                Throwable cause = bindFailure.getCause();
-                log.warn(
-                        "{} is not available on this node: {}",
-                        protocol,
-                        cause == null ? bindFailure : cause.getMessage());
+                String reason = String.valueOf(FailureCauses.cause(bindFailure).getMessage());
+                failures.add(reason);
+                log.warn("{} is not available on this node: {}", protocol, reason);
             }
         }
+        states.put(protocol, ServiceState.of(protocol, failures));
+    }
+
+    /** Returns whether the configured ports are open. Thread-safe. */
+    List<ServiceState> services() {
+        return Stream.concat(
+                        state("HTTPS", config.listen().web()),
+                        state("HTTP", config.listen().http()))
+                .toList();
+    }
+
+    private Stream<ServiceState> state(String protocol, int port) {
+        return port == 0
+                ? Stream.empty()
+                : Stream.of(states.getOrDefault(protocol, new ServiceState(protocol, ServiceState.NOT_STARTED)));
     }
 
     void close() {

@@ -15,6 +15,7 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -37,6 +38,17 @@ public final class XmppSubsystem implements Subsystem {
     @Override
     public String name() {
         return "xmpp";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        if (!xmpp.enabled()) {
+            return List.of();
+        }
+        return List.of(
+                new ServiceState(
+                        "XMPP", xmpp.status().running() ? null : xmpp.status().statusText()),
+                ServiceState.of("XMPP certificate", xmpp.certificateProblems()));
     }
 
     @Override

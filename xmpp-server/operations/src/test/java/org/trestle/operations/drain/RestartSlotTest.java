@@ -13,8 +13,10 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SimTimers;
@@ -24,12 +26,16 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.operations.drain.RestartSlotRequest.Purpose;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 final class RestartSlotTest {
     private static final Duration MOMENT = Duration.ofSeconds(3);
     private static final Duration TIMEOUT = Duration.ofMinutes(15);
+    private static final List<ServiceState> WORKING = List.of(new ServiceState("relay", null));
+    private static final List<ServiceState> BROKEN = List.of(new ServiceState("relay", "no address"));
 
     private final SimTimers timers = new SimTimers();
     private final LocalTables tables = new LocalTables();
@@ -37,6 +43,7 @@ final class RestartSlotTest {
     private final Member first = new Member();
     private final Member second = new Member();
     private final Member third = new Member();
+    private int level = Cluster.LEVEL_FENCED_DELIVERY;
     private boolean quorum = true;
     private boolean storeComplete = true;
     private boolean sessionsReplicated = true;
@@ -44,7 +51,7 @@ final class RestartSlotTest {
 
     @Test
     void onlyOneOfTwoSimultaneousRequestsSucceeds() throws Exception {
-        tables.beforeNextCommit(() -> second.slot.take(null, true));
+        tables.beforeNextCommit(() -> second.slot.take(null, true, Set.of()));
 
         assertEquals(WAITING, first.restart().attempt());
         assertEquals("node2", first.slot.nameOf(first.slot.holder()));
@@ -59,7 +66,7 @@ final class RestartSlotTest {
         assertEquals(WAITING, after(MOMENT, next));
         first.stop();
         assertEquals(WAITING, after(RestartSlotRequest.MEMBER_TIMEOUT, next));
-        assertEquals(WAITING, third.request(false).attempt(), "a stop waits for a restart too");
+        assertEquals(WAITING, third.request(Purpose.STOP).attempt(), "a stop waits for a restart too");
 
         storeComplete = !storeIsLast;
         sessionsReplicated = storeIsLast;
@@ -83,14 +90,70 @@ final class RestartSlotTest {
     }
 
     @Test
-    void fiveNodesContinueWithoutAHolderThatNeverReturns() throws Exception {
+    void fiveNodesWaitForAHolderThatNeverReturnsUntilItIsRemoved() throws Exception {
         RestartSlotRequest next = new Member().restart();
         Member fifth = new Member();
         fifth.restart().attempt();
         fifth.stop();
 
         assertEquals(WAITING, after(RestartSlot.MAX_HOLD_TIME, next));
-        assertEquals(TAKEN, after(MOMENT, next));
+        assertRefused("node5 has not returned from its restart", TIMEOUT, next);
+
+        members.remove(fifth);
+        timers.advance(MOMENT);
+        assertEquals(List.of(), new IncompleteRestarts(first.cluster).all());
+        assertEquals(TAKEN, first.restart().attempt());
+    }
+
+    @ParameterizedTest
+    @EnumSource(Purpose.class)
+    void aLostServiceStopsTheOthersUntilARestartHasRestoredIt(Purpose purpose) throws Exception {
+        for (int attempt = 0; attempt < 2; attempt++) {
+            first.restartWith(purpose, BROKEN);
+            assertRefused("node1 has lost a service in its restart (relay: no address)", TIMEOUT, second.restart());
+        }
+        first.restartWith(purpose, WORKING);
+        assertEquals(TAKEN, second.restart().attempt());
+    }
+
+    @Test
+    void aServiceMayReturnWithoutARestart() throws Exception {
+        first.restartWith(Purpose.RESTART, BROKEN);
+        RestartSlotRequest next = second.restart();
+        assertEquals(WAITING, after(RestartSlot.MAX_HOLD_TIME, next));
+        first.services = WORKING;
+        assertEquals(TAKEN, after(RestartVerifier.GRACE_PERIOD, next));
+    }
+
+    @Test
+    void aServiceThatWasBrokenBeforeOrIsDisabledNowStopsNobody() throws Exception {
+        first.services = BROKEN;
+        first.restartWith(Purpose.RESTART, BROKEN);
+        second.restartWith(Purpose.RESTART, List.of());
+        assertEquals(TAKEN, third.restart().attempt());
+    }
+
+    @Test
+    void twoBrokenNodesCanBothBeRepaired() throws Exception {
+        first.restartWith(Purpose.RESTART, BROKEN);
+        second.restartWith(Purpose.FORCED_RESTART, BROKEN);
+        first.restartWith(Purpose.RESTART, WORKING);
+        assertRefused("node2 has lost a service", TIMEOUT, third.restart());
+        second.restartWith(Purpose.RESTART, WORKING);
+        assertEquals(TAKEN, third.restart().attempt());
+    }
+
+    @Test
+    void anAbandonedRestartExpires() throws Exception {
+        first.restart().attempt();
+        assertEquals(TAKEN, after(RestartSlot.MAX_HOLD_TIME.plus(MOMENT), second.restart()));
+    }
+
+    @Test
+    void aMemberThatCanStillBeDowngradedWritesOnlyTheSlot() throws Exception {
+        level = Cluster.LEVEL_FENCED_DELIVERY - 1;
+        assertEquals(TAKEN, first.restart().attempt());
+        assertEquals(List.of(), new IncompleteRestarts(first.cluster).all());
     }
 
     @Test
@@ -103,14 +166,14 @@ final class RestartSlotTest {
 
     @Test
     void aWholeClusterIsSwitchedOffAndOnWithinSeconds() throws Exception {
-        assertEquals(TAKEN, first.request(false).attempt());
-        RestartSlotRequest next = second.request(false);
+        assertEquals(TAKEN, first.request(Purpose.STOP).attempt());
+        RestartSlotRequest next = second.request(Purpose.STOP);
         assertEquals(WAITING, after(MOMENT, next));
         first.stop();
         assertEquals(TAKEN, after(MOMENT, next));
         second.stop();
         quorum = false;
-        assertEquals(NOT_NEEDED, after(RestartSlotRequest.QUORUM_TIMEOUT, third.request(false)));
+        assertEquals(NOT_NEEDED, after(RestartSlotRequest.QUORUM_TIMEOUT, third.request(Purpose.STOP)));
         third.stop();
 
         members.forEach(Member::start);
@@ -180,6 +243,7 @@ final class RestartSlotTest {
         final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
         final Cluster cluster = fake(Cluster.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "self" -> id;
+            case "level" -> level;
             case "tables" -> tables;
             case "serving" -> quorum;
             case "standbys" -> standbys();
@@ -197,6 +261,8 @@ final class RestartSlotTest {
             default -> throw new UnsupportedOperationException(method.getName());
         });
         RestartSlot slot;
+        RestartVerifier verifier;
+        List<ServiceState> services = WORKING;
         boolean up;
 
         Member() {
@@ -208,19 +274,33 @@ final class RestartSlotTest {
             up = true;
             slot = new RestartSlot(cluster, timers, () -> storeComplete);
             slot.watch();
+            verifier = new RestartVerifier(cluster, timers, slot, () -> services, Runnable::run);
+            verifier.start();
         }
 
         void stop() {
             up = false;
             slot.close();
+            verifier.close();
+        }
+
+        void restartWith(Purpose purpose, List<ServiceState> afterwards) throws ConsoleException {
+            assertEquals(TAKEN, request(purpose).attempt());
+            timers.advance(MOMENT);
+            stop();
+            timers.advance(MOMENT);
+            services = afterwards;
+            start();
+            timers.advance(MOMENT);
         }
 
         RestartSlotRequest restart() {
-            return request(true);
+            return request(Purpose.RESTART);
         }
 
-        RestartSlotRequest request(boolean returns) {
-            return new RestartSlotRequest(slot, cluster, timers, returns, TIMEOUT, line -> operatorConnected);
+        RestartSlotRequest request(Purpose purpose) {
+            return new RestartSlotRequest(
+                    slot, cluster, timers, purpose, verifier::workingServices, TIMEOUT, line -> operatorConnected);
         }
 
         ClusterStatus.Peer peer() {

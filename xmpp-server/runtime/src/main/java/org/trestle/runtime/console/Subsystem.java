@@ -35,6 +35,14 @@ public interface Subsystem extends AutoCloseable {
         return EnumSet.allOf(HealthCheckCategory.class);
     }
 
+    /**
+     * Tests the enabled services without which the node would keep running. A restart is complete only when those that
+     * worked before it work again. May be called before {@link #start}, on another thread.
+     */
+    default List<ServiceState> services() {
+        return List.of();
+    }
+
     /** Starts the subsystem if it is enabled on this node. */
     default void start() throws ConsoleException {}
 

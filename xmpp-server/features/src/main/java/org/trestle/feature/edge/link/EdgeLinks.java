@@ -31,6 +31,7 @@ import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.CredentialSnapshot;
 
@@ -154,6 +155,25 @@ public final class EdgeLinks implements AutoCloseable {
     /** Returns the state of each link, ordered by the edge's name. */
     public List<LinkState> states() {
         return links.values().stream().map(EdgeLink::state).toList();
+    }
+
+    /** Returns for each enrolled edge whether its link is up. */
+    public List<ServiceState> services() {
+        return parts.store().edges().stream()
+                .map(edge -> new ServiceState("edge " + edge.name(), failureOf(links.get(edge.name()))))
+                .toList();
+    }
+
+    private static @Nullable String failureOf(@Nullable EdgeLink link) {
+        if (link == null) {
+            return ServiceState.NOT_STARTED;
+        }
+        LinkState state = link.state();
+        if (state.up()) {
+            return null;
+        }
+        LinkFailure failure = state.failure();
+        return failure == null ? ServiceState.NOT_STARTED : "the tunnel " + failure.description();
     }
 
     /** Returns a stage that completes when the links to the edge proxies match this node's current replicated state. */

@@ -1,6 +1,8 @@
 package org.trestle.feature.edge.serve;
 
+import java.util.List;
 import org.trestle.feature.edge.link.EdgeLinks;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 
 /**
@@ -17,6 +19,11 @@ public record EdgeTunnelSubsystem(
     @Override
     public String name() {
         return "edge tunnels";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        return links.services();
     }
 
     @Override

@@ -21,6 +21,7 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -53,6 +54,16 @@ public final class FederationSubsystem implements Subsystem {
     @Override
     public String name() {
         return "federation";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        FederationAdminOperations federation = local.get();
+        return federation == null || !store.read().isEnabled()
+                ? List.of()
+                : List.of(ServiceState.probe(
+                        "federation",
+                        () -> Await.done(federation.status(), TIMEOUT).portFailure()));
     }
 
     public static List<CommandDefinition<?, ?>> definitions() {

@@ -13,6 +13,7 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.network.HostAddress;
@@ -38,6 +39,14 @@ public record AddressChecks(
     @Override
     public String name() {
         return "addresses";
+    }
+
+    @Override
+    public List<ServiceState> services() {
+        AdvertisedAddress.Choice choice = node.address().choice();
+        return List.of(
+                new ServiceState("advertised address", choice.usable() ? null : choice.reason()),
+                ServiceState.of("XMPP addresses", xmppProblems.get()));
     }
 
     @Override
