@@ -1,0 +1,44 @@
+# Runs docker-jitsi-meet on a Trestle cluster instead of Prosody. Save this file as docker-compose.override.yml, beside
+# connector.conf and nginx-jitsi.conf. The manual's page "Run Jitsi Meet on Trestle" has the steps.
+
+x-through-the-connector: &through-the-connector
+    XMPP_SERVER: connector
+    XMPP_PORT: "5322"
+
+services:
+    # Compose does not start a service whose profile nobody has selected.
+    prosody:
+        profiles: [prosody]
+
+    # The focus and the video bridge keep their connections to the connector while nodes fail.
+    connector:
+        image: ${TRESTLE_IMAGE:?set TRESTLE_IMAGE in .env to the image of Trestle}
+        command: [connector, --config, /etc/trestle/connector.conf]
+        restart: ${RESTART_POLICY:-unless-stopped}
+        volumes:
+            - ./connector.conf:/etc/trestle/connector.conf:ro,Z
+            - connector:/var/lib/trestle
+        networks:
+            meet.jitsi:
+
+    jicofo:
+        depends_on: !override [connector]
+        environment:
+            <<: *through-the-connector
+            # The image ignores the second variable without the first.
+            JICOFO_ENABLE_BRIDGE_HEALTH_CHECKS: "1"
+            JICOFO_HEALTH_CHECKS_USE_PRESENCE: "1"
+
+    jvb:
+        depends_on: !override [connector]
+        environment: *through-the-connector
+
+    # The image's site does not skip a node that is down or draining, so a second server in the same nginx does that.
+    web:
+        environment:
+            XMPP_BOSH_URL_BASE: http://127.0.0.1:5280
+        volumes:
+            - ./nginx-jitsi.conf:/config/nginx/site-confs/trestle.conf:ro,Z
+
+volumes:
+    connector:
