@@ -154,8 +154,7 @@ final class NodeCore {
         backups.add(new StoreBackup(cluster, runtime.store));
         nodeList = new NodeListQuery(cluster)
                 .serve(
-                        new NodeAddress(
-                                config.listen().address(), config.listen().component()),
+                        new NodeAddress(config.listen().address(), config.node().componentPort()),
                         () -> CompletableFuture.supplyAsync(this::fingerprints, services.changes::submit),
                         this::clusterCa);
     }
@@ -282,7 +281,8 @@ final class NodeCore {
                 cluster,
                 services.xmpp,
                 services.turn,
-                config.listen().component(),
+                config.node().componentPort(),
+                config.node().sharedPort(),
                 config.listen().shared(),
                 timers));
         NodeHooks hooks = context.hooks();

@@ -52,7 +52,7 @@ final class NodeDiagnostics implements AutoCloseable {
             BooleanSupplier serving) {
         ClusterQuery clusterQuery = new ClusterQuery(cluster);
         ClusterDnsTopologyProvider topologySource =
-                new ClusterDnsTopologyProvider(cluster, settings, config.listen(), relays::all);
+                new ClusterDnsTopologyProvider(cluster, settings, config.advertised(), relays::all);
         DnsCheck check = new DnsCheck(topologySource, resolver, clusterQuery, threads);
         this.dns = new DnsCommands.Dependencies(changes, resolver, topologySource, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(new BridgeProbe.Parts(
@@ -61,8 +61,8 @@ final class NodeDiagnostics implements AutoCloseable {
                 cluster,
                 clusterQuery,
                 resolver,
-                config.listen().component(),
-                config.listen().shared(),
+                config.node().componentPort(),
+                config.node().sharedPort(),
                 serving,
                 watch::bridgesConnected,
                 threads));

@@ -272,7 +272,10 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 node.clientPort(),
                 node.clusterPort(),
                 node.publicName(),
-                node.webPort());
+                node.webPort(),
+                5223,
+                0,
+                5269);
     }
 
     private static NodeConfig config(Path data) {
@@ -560,7 +563,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new MigrationCommands(new MigrationDependencies(
                 cluster(), accounts, settings(), FakeStore.empty(), new FrozenTimers(), random)));
         fakes.add(new PubSubCommands(cluster(), new FakePubSub()));
-        NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers()));
+        NodeDrain drain =
+                new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, 0, new FrozenTimers()));
         fakes.add(new DrainCommands(drain));
         fakes.add(new RestartSlotCommands(cluster(), new FrozenTimers(), () -> true, List::of));
         fakes.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(

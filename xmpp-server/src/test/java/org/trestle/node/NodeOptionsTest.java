@@ -38,6 +38,7 @@ import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.CertificateSubject;
 import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.store.blob.S3Location;
 import org.trestle.store.postgres.PostgresLocation;
@@ -45,6 +46,25 @@ import org.trestle.store.postgres.PostgresLocation;
 final class NodeOptionsTest {
     @TempDir
     Path directory;
+
+    @Test
+    void everyListenerHasAnAdvertisedPort() throws Exception {
+        NodeOptions config = NodeOptions.load(Files.writeString(directory.resolve("mapped.conf"), """
+                trestle {
+                  listen.shared = 4443
+                  node { client-port = 1, component-port = 2, cluster-port = 3, server-port = 4, shared-port = 443 }
+                  turn { public-port = 5, public-tls-port = 6 }
+                }
+                """), null);
+        assertEquals(
+                new NodeConfig.Listen("0.0.0.0", 1, 2, 3, 8443, 443, 0, 4),
+                config.node().advertised());
+        assertEquals(443, config.node().node().webPort());
+        RelayAddressPlan relay =
+                new RelayAddressPlan(List.of(), List.of(), 3478, 5349, 0, 0, null, null, null, config.turn());
+        assertEquals(List.of(5, 6), List.of(relay.advertisedPort(), relay.advertisedTlsPort()));
+        refuses("trestle.node.shared-port = 443", "expected trestle.listen.shared as well");
+    }
 
     @Test
     void hasDefaultsForEverything() throws ConfigurationException {
@@ -203,7 +223,7 @@ final class NodeOptionsTest {
         assertEquals("turn1.example.com", turn.name());
         assertEquals(new TurnConfig.PortRange(30000, 30999), turn.relayPorts());
         assertEquals("[192.0.2.0/24]", turn.proxies().toString());
-        assertEquals("[10.0.0.0/8]", turn.allow().toString());
+        assertEquals("10.0.0.0/8", turn.allow().get(0).network().toString());
         assertEquals(1 << 20, turn.quotas().bytesPerUser());
         assertEquals("se:cret", turn.users().get(0).password());
         assertEquals(2, turn.keys().get(1).epoch());

@@ -123,7 +123,7 @@ abstract class SharedPortHarness {
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         CredentialSnapshot snapshot = CredentialSnapshot.of(config.users());
         // The relay has no ports of its own; all its connections come through the shared port.
-        RelayAddressPlan plan = new RelayAddressPlan(List.of(), List.of(), 3478, 0, 0, loopback, null, null, config);
+        RelayAddressPlan plan = new RelayAddressPlan(List.of(), List.of(), 3478, 0, 0, 0, loopback, null, null, config);
         relay = EmbeddedTurnRelay.start(
                         plan,
                         new EmbeddedTurnRelay.Dependencies(

@@ -16,16 +16,18 @@ import org.trestle.turn.relay.RelayPortUsage;
  * Decides which peer addresses TURN clients may reach. The first matching rule applies:
  *
  * <p>(1) Unspecified, multicast and broadcast addresses are denied. (2) Networks on the operator's deny list are
- * denied. (3) On this host, only the relay ports that are currently allocated are allowed, for traffic between two
- * allocations. (4) The relay port ranges of the cluster's relays are allowed, except for service ports. (5) Networks on
- * the operator's allow list are allowed. (6) Other ports on the hosts of those relays, and special-purpose networks,
- * are denied. (7) Everything else is allowed.
+ * denied. (3) UDP ports that the operator's allow list names are allowed, except for service ports and on loopback. (4) On
+ * this host, only the relay ports that are currently allocated are allowed, for traffic between two allocations. (5) The
+ * relay port ranges of the cluster's relays are allowed, except for service ports. (6) Networks on the operator's allow
+ * list are allowed. (7) Other ports on the hosts of those relays, and special-purpose networks, are denied. (8)
+ * Everything else is allowed.
  *
  * <p>In a trial cluster whose relays all use loopback addresses, each address counts as a separate host. An IPv6
  * address that embeds an IPv4 address is allowed only if both addresses are allowed. Thread-safe.
  */
 public final class PeerRules implements PeerPolicy {
     private final Settings settings;
+    private final List<IpNetwork> allowedNetworks;
     private volatile List<IpNetwork> own;
     private volatile LocalEndpoints local;
     private final Supplier<? extends Collection<RelayAddressAndPortRange>> relays;
@@ -42,7 +44,7 @@ public final class PeerRules implements PeerPolicy {
      *     another process
      */
     public record Settings(
-            List<IpNetwork> allow,
+            List<AllowedPeers> allow,
             List<IpNetwork> deny,
             boolean loopback,
             Set<InetAddress> own,
@@ -69,6 +71,10 @@ public final class PeerRules implements PeerPolicy {
     /** @param relays supplies the relay port ranges of the cluster's other relays; called for each permission */
     public PeerRules(Settings settings, Supplier<? extends Collection<RelayAddressAndPortRange>> relays) {
         this.settings = settings;
+        this.allowedNetworks = settings.allow().stream()
+                .filter(entry -> !entry.hasPorts())
+                .map(AllowedPeers::network)
+                .toList();
         this.relays = relays;
         this.own = hosts(settings.own());
         this.local = LocalEndpoints.of(settings.relayed(), settings.listening());
@@ -121,16 +127,22 @@ public final class PeerRules implements PeerPolicy {
                 && (port == ANY_PORT || !local.listening().contains(port))) {
             return null;
         }
+        boolean mayBeNamed =
+                !tcp && !loopback && (port == ANY_PORT || !local.listening().contains(port));
+        if (mayBeNamed && isNamed(high, low, port)) {
+            return null;
+        }
         boolean isOwn = first(own, high, low) != null;
         if (isOwn ? isHeld(high, low, port, tcp) : (!loopback || local.onLoopback()) && isRelayed(high, low, port)) {
             return null;
         }
         if (isOwn || loopback) {
-            return port == ANY_PORT
+            String reason = port == ANY_PORT
                     ? "an address of this host that has no relayed ports"
                     : "port " + port + " of this host, which is not a relayed port";
+            return mayBeNamed ? reason + " (ADDRESS:PORT in trestle.turn.peers.allow opens it)" : reason;
         }
-        if (first(settings.allow(), high, low) != null) {
+        if (first(allowedNetworks, high, low) != null) {
             return null;
         }
         if (isRelay(high, low)) {
@@ -141,6 +153,15 @@ public final class PeerRules implements PeerPolicy {
         return special == null
                 ? null
                 : "special-purpose network " + special + " (trestle.turn.peers.allow opens networks)";
+    }
+
+    private boolean isNamed(long high, long low, int port) {
+        for (AllowedPeers entry : settings.allow()) {
+            if (entry.namesPort(high, low, port)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean isHeld(long high, long low, int port, boolean tcp) {
@@ -185,6 +206,7 @@ public final class PeerRules implements PeerPolicy {
     private boolean addressDependsOnPort(long high, long low) {
         return first(own, high, low) != null
                 || first(SpecialPurposeIpRanges.LOOPBACK, high, low) != null
-                || isRelay(high, low);
+                || isRelay(high, low)
+                || isNamed(high, low, ANY_PORT);
     }
 }

@@ -143,8 +143,7 @@ final class MediaForwarder {
         if (permission == null) {
             return DropReason.NO_PERMISSION;
         }
-        if (permission.dependsOnPort
-                && policy.denialReason(address.high(), address.low(), address.port(), false) != null) {
+        if (permission.dependsOnPort && isPortDenied(allocation, permission)) {
             return DropReason.PEER_DENIED;
         }
         int length = message.length(data);
@@ -156,6 +155,20 @@ final class MediaForwarder {
             socket.send(bytes, permission.at(address.port()), dontFragment);
         }
         return drop;
+    }
+
+    /** An indication has no error response, so only the report tells anybody why no media flows. */
+    private boolean isPortDenied(Allocation allocation, Permission permission) {
+        String denial = policy.denialReason(address.high(), address.low(), address.port(), false);
+        if (denial != null && !permission.isDenialReported) {
+            permission.isDenialReported = true;
+            events.refused(
+                    allocation.leg.fiveTuple(),
+                    allocation.username(),
+                    RelayRefusal.PEER_FORBIDDEN,
+                    address.address() + ": " + denial);
+        }
+        return denial != null;
     }
 
     /** Handles a datagram from a peer and takes ownership of {@code payload}. */

@@ -30,6 +30,9 @@ final class Permission {
      */
     boolean isTrafficReported;
 
+    /** Whether a packet to a denied port of this peer has been reported since the permission was last refreshed. */
+    boolean isDenialReported;
+
     long expiresAt;
     private @Nullable InetSocketAddress last;
 
@@ -47,6 +50,7 @@ final class Permission {
     void refresh(long now) {
         expiresAt = now + LIFETIME_NANOS;
         isTrafficReported = false;
+        isDenialReported = false;
     }
 
     /**

@@ -191,7 +191,7 @@ final class HostilePeersTest {
     private static PeerRules rules(List<String> deny, List<String> allow, boolean loopback) {
         return new PeerRules(
                 new PeerRules.Settings(
-                        allow.stream().map(IpNetwork::of).toList(),
+                        allow.stream().map(AllowedPeers::of).toList(),
                         deny.stream().map(IpNetwork::of).toList(),
                         loopback,
                         Set.of(address("198.41.0.1").ip()),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.util.NetUtil;
@@ -41,7 +42,7 @@ final class PeerRulesTest {
     private static PeerRules.Settings settings(List<String> allow, List<String> deny, boolean loopback, String... own) {
         Set<InetAddress> addresses = Arrays.stream(own).map(PeerRulesTest::ip).collect(Collectors.toSet());
         return new PeerRules.Settings(
-                allow.stream().map(IpNetwork::of).toList(),
+                allow.stream().map(AllowedPeers::of).toList(),
                 deny.stream().map(IpNetwork::of).toList(),
                 loopback,
                 addresses,
@@ -298,5 +299,33 @@ final class PeerRulesTest {
         assertTrue(dependsOnPort(rules, "127.0.0.1"));
         refuses(rules, "10.1.2.3");
         assertNotNull(refusal(rules(List.of(), List.of(), false), "127.0.0.1", 40000));
+    }
+
+    @Test
+    void anEntryWithPortsOpensOnlyTheseUdpPortsAlsoOnThisHost() {
+        PeerRules rules = rules(
+                List.of("10.0.0.0/24:5000-10000", OWN + ":10000", "[fd00::7]:10000", "127.0.0.1:10000"),
+                List.of("10.0.0.9/32"),
+                false);
+        for (String peer : List.of(OWN, "10.0.0.5", "10.0.0.20", "fd00::7")) {
+            assertNull(refusal(rules, peer, PeerPolicy.ANY_PORT), peer);
+            assertNull(refusal(rules, peer, 10000), peer);
+            assertTrue(dependsOnPort(rules, peer), peer);
+            for (int closed : new int[] {4999, 5290, 10001}) {
+                assertNotNull(refusal(rules, peer, closed), peer);
+            }
+            TransportAddress address = TransportAddress.of(ip(peer), 0);
+            assertNotNull(rules.denialReason(address.high(), address.low(), 10000, true), peer);
+        }
+        assertNotNull(refusal(rules, "127.0.0.1", 10000));
+        assertNotNull(refusal(rules, "10.0.0.9", 10000));
+        assertTrue(refusal(rules(List.of(OWN + "/32"), List.of(), false), OWN, 10000)
+                .contains("ADDRESS:PORT"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.0.0.5:0", "10.0.0.5:9-8", "10.0.0.5:65536", "10.0.0.5:", "fd00::7:1000", ":10000"})
+    void anUnclearEntryIsRefused(String entry) {
+        assertThrows(IllegalArgumentException.class, () -> AllowedPeers.of(entry));
     }
 }

@@ -60,8 +60,12 @@ final class AttacksTest {
                     403, client.bind(0x4000, SimRelay.PUBLIC4.withPort(own)).error());
         }
         assertTrue(client.permit(SimRelay.PUBLIC4).isSuccess(), "other clients of this relay use this address");
+        sim.refusals.clear();
         client.send(SimRelay.PUBLIC4.withPort(5222), "<stream>");
-        assertEquals(1, sim.dropped(DropReason.PEER_DENIED));
+        client.send(SimRelay.PUBLIC4.withPort(5222), "<stream>");
+        assertEquals(2, sim.dropped(DropReason.PEER_DENIED));
+        assertEquals(1, sim.refusals.size(), "only the first packet is reported");
+        assertTrue(sim.lastRefusal().contains("port 5222 of this host"), sim.lastRefusal());
         client.send(SimRelay.PUBLIC4.withPort(24050), "to another client");
         assertEquals(1, sim.socket(port).sent.size());
     }

@@ -27,7 +27,7 @@ final class HttpsOriginTest {
                 .certificate();
         AdvertisedAddress address = AdvertisedAddress.configured("192.0.2.1", "trestle.node.address");
         HttpsOrigin origin = new HttpsOrigin(
-                new NodeConfig.Identity("node1", address, 5222, 5290, publicName, 8443),
+                new NodeConfig.Identity("node1", address, 5222, 5290, publicName, 8443, 5223, 0, 5269),
                 () -> null,
                 host -> certificate);
         assertEquals("https://" + expected + ":8443", origin.certified(domain));

@@ -106,7 +106,7 @@ public final class ReachabilityReportStore {
         NodeAddress client = parts.node().node().client();
         boolean isBehindNat = parts.config().inside().contains(client.host()) && !relayHost.isEmpty();
         String host = Objects.requireNonNullElse(parts.publicName(), isBehindNat ? relayHost : client.host());
-        NodeConfig.Listen listen = parts.node().listen();
+        NodeConfig.Listen listen = parts.node().advertised();
         long now = parts.nanos().getAsLong();
         List<ReceivedProbeReport> recent = new ArrayList<>();
         reports.forEach((reporter, stored) -> recent.add(

@@ -171,9 +171,9 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         return new AdvertisedRelayStatus(
                 cluster.self(),
                 host,
-                plan.port(),
-                plan.tlsPort(),
-                plan.sharedPort(),
+                plan.advertisedPort(),
+                plan.advertisedTlsPort(),
+                plan.advertisedSharedPort(),
                 accepting,
                 plan.config().relayPorts(),
                 names.certificate(),
@@ -262,7 +262,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         if (relay.tlsPort() != 0) {
             into.add(new Service("turns", "tcp", relay.hostForTls(), relay.tlsPort()));
         }
-        if (relay.sharedPort() != 0) {
+        if (relay.sharedPort() != 0 && relay.sharedPort() != relay.tlsPort()) {
             into.add(new Service("turns", "tcp", relay.hostForTls(), relay.sharedPort()));
         }
         into.add(new Service("stun", "udp", relay.host(), relay.port()));
@@ -432,10 +432,13 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
                 .orElse(null);
     }
 
+    /** A PROXY header names the advertised port, while a port mapping leaves the local one. */
     private boolean isShared(FiveTuple client) {
         AdvertisedRelayStatus ownAnnouncement = own.get();
-        return ownAnnouncement != null
-                && ownAnnouncement.sharedPort() == client.server().port();
+        EmbeddedTurnRelay running = ownRelay.get();
+        int port = client.server().port();
+        return (ownAnnouncement != null && ownAnnouncement.sharedPort() == port)
+                || (running != null && running.plan().sharedPort() == port);
     }
 
     @Override

@@ -105,7 +105,8 @@ public final class RelayLauncher {
         List<InetAddress> shared = ListenAddresses.available(
                         List.of(listen.address()), dependencies.network().current())
                 .addresses();
-        return plan -> plan.withShared(listen.shared(), shared);
+        return plan ->
+                plan.withShared(listen.shared(), dependencies.node().node().sharedPort(), shared);
     }
 
     /** Moves a running relay if the addresses of the host have changed, and returns the number of allocations that ended. */

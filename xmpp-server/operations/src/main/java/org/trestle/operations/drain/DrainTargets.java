@@ -41,6 +41,7 @@ final class DrainTargets implements RedirectTargets {
             Cluster cluster,
             DrainingNodes draining,
             int componentPort,
+            int advertisedSharedPort,
             int sharedPort,
             BooleanSupplier acceptsClients) {
         this.cluster = cluster;
@@ -52,7 +53,7 @@ final class DrainTargets implements RedirectTargets {
         clusterQuery.register(
                 RPC_SUBJECT,
                 () -> acceptsClients.getAsBoolean()
-                        ? List.of(List.of(Integer.toString(componentPort), Integer.toString(sharedPort)))
+                        ? List.of(List.of(Integer.toString(componentPort), Integer.toString(advertisedSharedPort)))
                         : List.of());
     }
 

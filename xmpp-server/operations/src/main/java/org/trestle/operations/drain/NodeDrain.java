@@ -67,6 +67,7 @@ public final class NodeDrain {
             XmppAdminOperations xmpp,
             TurnAdminOperations turn,
             int componentPort,
+            int advertisedSharedPort,
             int sharedPort,
             Timers timers) {}
 
@@ -78,6 +79,7 @@ public final class NodeDrain {
                 dependencies.cluster(),
                 draining,
                 dependencies.componentPort(),
+                dependencies.advertisedSharedPort(),
                 dependencies.sharedPort(),
                 () -> !on
                         && dependencies.cluster().serving()

@@ -41,6 +41,8 @@ public record NodeConfig(
      * @param address the host for clients and other nodes, which may change while the node runs
      * @param publicName the name at which clients on every network reach the node, or null
      * @param webPort the port at which browsers reach HTTPS
+     * @param sharedPort 0 if the node has no shared port
+     * @param serverPort 0 if the node has no port for other servers
      */
     public record Identity(
             String name,
@@ -48,7 +50,10 @@ public record NodeConfig(
             int clientPort,
             int clusterPort,
             @Nullable String publicName,
-            int webPort) {
+            int webPort,
+            int componentPort,
+            int sharedPort,
+            int serverPort) {
 
         /** Returns the current address for clients. */
         public NodeAddress client() {
@@ -71,6 +76,19 @@ public record NodeConfig(
      */
     public record Listen(
             String address, int client, int component, int cluster, int web, int shared, int http, int server) {}
+
+    /** Returns the listeners with the ports at which other hosts reach them. */
+    public Listen advertised() {
+        return new Listen(
+                listen.address(),
+                node.clientPort(),
+                node.componentPort(),
+                node.clusterPort(),
+                listen.web(),
+                node.sharedPort(),
+                listen.http(),
+                node.serverPort());
+    }
 
     /** PEM files. The key and the certificate are either both set or both null. */
     public record Tls(
@@ -146,13 +164,26 @@ public record NodeConfig(
     private static Identity identity(Options options, Listen listen) throws ConfigurationException {
         String name =
                 Optional.ofNullable(options.textOrNull("trestle.node.name")).orElseGet(NodeConfig::hostName);
+        int shared = advertisedPort(options, "shared", listen.shared());
         return new Identity(
                 name,
                 address(options, listen),
                 options.portOr("trestle.node.client-port", listen.client()),
                 options.portOr("trestle.node.cluster-port", listen.cluster()),
                 publicName(options),
-                options.portOr("trestle.node.web-port", listen.shared() == 0 ? listen.web() : listen.shared()));
+                options.portOr("trestle.node.web-port", listen.shared() == 0 ? listen.web() : shared),
+                advertisedPort(options, "component", listen.component()),
+                shared,
+                advertisedPort(options, "server", listen.server()));
+    }
+
+    private static int advertisedPort(Options options, String listener, int local) throws ConfigurationException {
+        String option = "trestle.node." + listener + "-port";
+        int advertised = options.portOr(option, local);
+        if (local == 0 && advertised != 0) {
+            throw options.invalid(option, "trestle.listen." + listener + " as well");
+        }
+        return advertised;
     }
 
     private static AdvertisedAddress address(Options options, Listen listen) throws ConfigurationException {

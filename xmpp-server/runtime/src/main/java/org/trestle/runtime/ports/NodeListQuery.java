@@ -51,7 +51,7 @@ public final class NodeListQuery {
     /**
      * Starts to answer for this node. Called once per node.
      *
-     * @param listen the address and the component port on which this node listens
+     * @param listen the address on which this node listens, and its advertised component port
      * @param fingerprints supplies the fingerprints of this node's certificates, the default one first, once the node has
      *     applied its pending settings. A new domain replaces the self-signed certificate
      * @param clusterCa supplies the fingerprint of the CA that has certified this node, or null

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param tlsPort 0 if there is none
  * @param sharedPort a port that the node shares between XMPP and TURN and that is reachable at the relay's address; 0
  *     if there is none
+ * @param advertisedSharedPort the port at which clients reach the shared port; 0 if there is none
  * @param relayIpv4 the address on which IPv4 relayed ports are bound, or null
  * @param relayIpv6 the same for IPv6
  * @param publicAddress the address advertised to clients behind a 1:1 NAT, or null
@@ -30,6 +31,7 @@ public record RelayAddressPlan(
         int port,
         int tlsPort,
         int sharedPort,
+        int advertisedSharedPort,
         @Nullable InetAddress relayIpv4,
         @Nullable InetAddress relayIpv6,
         @Nullable InetAddress publicAddress,
@@ -47,6 +49,7 @@ public record RelayAddressPlan(
                 other.port,
                 other.tlsPort,
                 other.sharedPort,
+                other.advertisedSharedPort,
                 other.relayIpv4,
                 other.relayIpv6,
                 other.publicAddress,
@@ -59,7 +62,7 @@ public record RelayAddressPlan(
      *
      * @param addresses the addresses on which the shared port listens; a wildcard address counts as reachable
      */
-    public RelayAddressPlan withShared(int port, Collection<InetAddress> addresses) {
+    public RelayAddressPlan withShared(int port, int advertised, Collection<InetAddress> addresses) {
         boolean isReachable =
                 addresses.stream().anyMatch(InetAddress::isAnyLocalAddress) || addresses.contains(localAddress());
         return new RelayAddressPlan(
@@ -68,6 +71,7 @@ public record RelayAddressPlan(
                 this.port,
                 tlsPort,
                 isReachable ? port : 0,
+                isReachable ? advertised : 0,
                 relayIpv4,
                 relayIpv6,
                 publicAddress,
@@ -76,7 +80,16 @@ public record RelayAddressPlan(
 
     RelayAddressPlan withListen(List<InetAddress> addresses) {
         return new RelayAddressPlan(
-                listenSpecs, addresses, port, tlsPort, sharedPort, relayIpv4, relayIpv6, publicAddress, config);
+                listenSpecs,
+                addresses,
+                port,
+                tlsPort,
+                sharedPort,
+                advertisedSharedPort,
+                relayIpv4,
+                relayIpv6,
+                publicAddress,
+                config);
     }
 
     /** Returns the local and public addresses of the relayed ports. */
@@ -89,6 +102,15 @@ public record RelayAddressPlan(
     /** Returns the address that is advertised to clients. */
     public InetAddress advertisedAddress() {
         return publicAddress == null ? localAddress() : publicAddress;
+    }
+
+    public int advertisedPort() {
+        return config.publicPort() == 0 ? port : config.publicPort();
+    }
+
+    /** Returns the port at which clients reach the TLS port, or 0 if there is none. */
+    public int advertisedTlsPort() {
+        return tlsPort == 0 || config.publicTlsPort() == 0 ? tlsPort : config.publicTlsPort();
     }
 
     /** Returns the IPv6 address of a relay that is advertised at an IPv4 address, or an empty string if it has none. */

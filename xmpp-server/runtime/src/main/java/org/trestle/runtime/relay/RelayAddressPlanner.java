@@ -73,6 +73,7 @@ public final class RelayAddressPlanner {
                 config.port(),
                 tlsPort == null ? config.tlsPort() : tlsPort,
                 0,
+                0,
                 ipv4,
                 ipv6,
                 publicAddress(request, ipv4 != null, ipv6 != null, records),

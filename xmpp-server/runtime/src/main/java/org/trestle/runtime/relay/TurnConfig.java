@@ -7,6 +7,7 @@ import org.trestle.base.address.IpNetwork;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
+import org.trestle.turn.policy.AllowedPeers;
 
 /**
  * The node-local configuration of the TURN relay. In a cluster, users, keys and the realm are replicated and set on the
@@ -14,6 +15,8 @@ import org.trestle.turn.credentials.TurnRestSharedSecret;
  *
  * @param realm the realm of a stand-alone relay, and of a cluster until one is set; null means {@code trestle}
  * @param listen addresses or interfaces; empty means those of {@code trestle.listen.address}
+ * @param publicPort the port that is advertised in place of {@code port}, or 0
+ * @param publicTlsPort the port that is advertised in place of the TLS port, or 0
  * @param icmp whether ICMP errors from peers are forwarded to clients
  * @param relayAddress the address on which relayed ports are bound; null means the first listen address
  * @param publicAddress the address, or its DNS name, advertised instead of {@code relayAddress} behind a 1:1 NAT, or null
@@ -29,6 +32,8 @@ public record TurnConfig(
         List<String> listen,
         int port,
         int tlsPort,
+        int publicPort,
+        int publicTlsPort,
         boolean dtls,
         boolean icmp,
         @Nullable String relayAddress,
@@ -37,7 +42,7 @@ public record TurnConfig(
         PortRange relayPorts,
         NodeConfig.Tls tls,
         List<IpNetwork> proxies,
-        List<IpNetwork> allow,
+        List<AllowedPeers> allow,
         List<IpNetwork> deny,
         boolean loopbackPeers,
         Quotas quotas,

@@ -19,6 +19,7 @@ import org.trestle.runtime.network.InterfaceLetters;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
+import org.trestle.turn.policy.AllowedPeers;
 import org.trestle.turn.relay.RelaySettings;
 
 /** Reads {@code trestle.turn}. */
@@ -29,6 +30,8 @@ public final class TurnOptions {
     private static final Duration MAX_DRAIN_TIMEOUT = Duration.ofHours(24);
     private static final String NETWORKS =
             "a list of networks, such as [\"10.1.0.0/16\", \"192.0.2.7/32\", \"fd00::/8\"]";
+    private static final String ALLOWED_PEERS =
+            NETWORKS + ", or of addresses with UDP ports, such as \"10.1.0.7:10000\" or \"[fd00::7]:10000-20000\"";
     private static final String USERS =
             "a list of users, such as [\"name:password\"], each once, with names of at most "
                     + StaticUser.MAX_NAME_BYTES + " octets";
@@ -48,6 +51,8 @@ public final class TurnOptions {
                         TURN + "listen", "a list of addresses or interfaces, such as [\"eth0\"]", word -> word)),
                 options.port(TURN + "port"),
                 options.portOr(TURN + "tls-port", 0),
+                options.portOr(TURN + "public-port", 0),
+                options.portOr(TURN + "public-tls-port", 0),
                 options.flag(TURN + "dtls"),
                 options.flag(TURN + "icmp"),
                 address(options, "relay-address"),
@@ -56,7 +61,7 @@ public final class TurnOptions {
                 ports(options),
                 options.keyAndCertificate(TURN + "tls."),
                 options.list(TURN + "proxies", NETWORKS, IpNetwork::of),
-                options.list(TURN + "peers.allow", NETWORKS, IpNetwork::of),
+                options.list(TURN + "peers.allow", ALLOWED_PEERS, AllowedPeers::of),
                 options.list(TURN + "peers.deny", NETWORKS, IpNetwork::of),
                 options.flag(TURN + "peers.loopback"),
                 quotas(options),
