@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
@@ -40,6 +41,9 @@ final class FakeBridgeInstances {
         String connection = claim(active);
         claim(standby);
         cluster.directory().attach(DOMAIN, connection).toCompletableFuture().join();
+        leases.report(DOMAIN, leases.of(DOMAIN).holder().link(), ProgramState.WORKING)
+                .toCompletableFuture()
+                .join();
     }
 
     /** Returns the ID of the instance's connection. */

@@ -148,7 +148,11 @@ final class ReachMatrixTest {
                     "---y-yyy",
                     "server admit " + CALLS,
                     "server report urn:trestle:call-quality:0"),
-            new Row("The list of nodes, for connectors", "-----yyy", "server nodes " + ConnectorProtocol.NAMESPACE),
+            new Row(
+                    "The requests of connectors",
+                    "-----yyy",
+                    "server nodes " + ConnectorProtocol.NAMESPACE,
+                    "server program " + ConnectorProtocol.NAMESPACE),
             new Row("Management of spaces", "-----yyy", "server spaces " + CALLS, "server space " + CALLS),
             new Row(
                     "Hosting of calls",

@@ -18,6 +18,7 @@ import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.connector.ProgramReportFeature;
 import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.connect.RemoteServerDialer;
@@ -93,7 +94,10 @@ public final class SimulatedServer {
                                 List.of(
                                         XmppFeatureCatalog.STANDARD,
                                         RoomsCapability.DECLARATION,
-                                        GroupsCapability.DECLARATION),
+                                        GroupsCapability.DECLARATION,
+                                        Capability.builder()
+                                                .feature(ProgramReportFeature::new)
+                                                .build()),
                                 new NodeParts()),
                         cluster,
                         store,

@@ -26,6 +26,7 @@ import org.trestle.xmpp.lease.ConnectorLeases;
 final class InstanceScenario {
     private static final int EPISODES = 3;
     private static final int TAKEOVER_MILLIS = 10_000;
+    private static final int HANG_MILLIS = 20_000;
     private static final int HANDOVER_MILLIS = 1_000;
     private static final int RECOVERY_MILLIS = 90_000;
 
@@ -39,6 +40,9 @@ final class InstanceScenario {
         HOST_FAILURE,
         /** The active instance shares its machine with a node. */
         MACHINE_FAILURE,
+        /** Both hosts lose the cluster, and the standby returns first. */
+        COMMON_OUTAGE,
+        PROGRAM_HANG,
         PROGRAM_EXIT,
         SWITCH_OVER,
         /** All kinds of fault overlap, so that only the safety and the recovery are checked. */
@@ -132,6 +136,12 @@ final class InstanceScenario {
                 repair.run();
                 node.restart();
             }
+            case COMMON_OUTAGE -> interruptBoth(active, standby);
+            case PROGRAM_HANG -> {
+                active.hang(true);
+                awaitTakeover(standby, HANG_MILLIS, seen);
+                active.hang(false);
+            }
             case PROGRAM_EXIT -> {
                 active.restartProgram();
                 awaitTakeover(standby, HANDOVER_MILLIS + retryMillis, seen);
@@ -141,6 +151,18 @@ final class InstanceScenario {
                 awaitTakeover(standby, HANDOVER_MILLIS + retryMillis, seen);
             }
             case OVERLAPPING_FAULTS -> overlapFaults();
+        }
+    }
+
+    private void interruptBoth(ConnectorHost active, ConnectorHost standby) {
+        ConnectorHost.Term term = active.term();
+        workload.instances().forEach(host -> host.cutOffFrom(cluster.nodes()));
+        world.timers().advance(world.between(7_000, 18_000));
+        standby.cutOffFrom(List.of());
+        world.timers().advance(world.between(0, 4_000));
+        active.cutOffFrom(List.of());
+        if (awaitActive().term() != term) {
+            world.fail("StableInstanceRule: an outage of both hosts has ended " + term);
         }
     }
 

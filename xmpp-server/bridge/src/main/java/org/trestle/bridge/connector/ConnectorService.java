@@ -20,6 +20,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.bridge.http.PlainHttpEndpoint;
@@ -83,6 +85,7 @@ public final class ConnectorService implements AutoCloseable {
     private final ListeningSockets sockets;
     private final Set<LocalStream> streams = new HashSet<>();
     private final Map<DomainJid, LocalComponentStream> components = new HashMap<>();
+    private final Set<String> silentAccounts = Collections.newSetFromMap(BoundedMap.lru(MAX_STREAMS));
     private final ChannelHandler componentPort = initializer(this::newComponentStream);
     private final ChannelHandler clientPort = initializer(this::newClientStream);
     private final ChannelHandler monitoringPort = new PlainHttpEndpoint(url -> status().respond(url.path()));
@@ -227,7 +230,7 @@ public final class ConnectorService implements AutoCloseable {
     }
 
     private LocalStream newClientStream() {
-        return new LocalClientStream(environment(), tls, config.componentPort());
+        return new LocalClientStream(environment(), tls, config.componentPort(), silentAccounts);
     }
 
     private ChannelHandler initializer(Supplier<LocalStream> factory) {

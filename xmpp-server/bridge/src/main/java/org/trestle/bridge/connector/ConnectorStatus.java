@@ -9,6 +9,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.ToDoubleFunction;
 import org.trestle.bridge.http.PlainHttpEndpoint;
 import org.trestle.bridge.link.FailoverLink;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.json.Json;
 import org.trestle.runtime.shell.BuildInfo;
 
@@ -18,8 +19,14 @@ import org.trestle.runtime.shell.BuildInfo;
  * @param restartPending whether another build than the running one is installed
  * @param reloadFailed whether the last reload was refused, so that the file differs from the running configuration
  */
-record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, boolean reloadFailed) {
+record ConnectorStatus(List<Stream> streams, boolean restartPending, boolean reloadFailed) {
     private static final String METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+    record Stream(FailoverLink.Status link, ProgramState program) {
+        boolean isUnresponsive() {
+            return program == ProgramState.UNRESPONSIVE;
+        }
+    }
 
     PlainHttpEndpoint.Response respond(String path) {
         return switch (path) {
@@ -32,10 +39,12 @@ record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, 
     }
 
     private PlainHttpEndpoint.Response health() {
-        boolean healthy = links.stream().allMatch(link -> link.node() != null || link.isStandby());
+        boolean hangs = streams.stream().anyMatch(Stream::isUnresponsive);
+        boolean healthy =
+                !hangs && streams.stream().allMatch(each -> each.link.node() != null || each.link.isStandby());
         String body = Json.text(Json.of(
                 "status",
-                links.isEmpty() ? "idle" : healthy ? "connected" : "disconnected",
+                streams.isEmpty() ? "idle" : healthy ? "connected" : hangs ? "unresponsive" : "disconnected",
                 "version",
                 BuildInfo.CURRENT.version(),
                 "restartPending",
@@ -43,14 +52,16 @@ record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, 
                 "reloadFailed",
                 reloadFailed,
                 "streams",
-                links.stream()
-                        .map(link -> Json.of(
+                streams.stream()
+                        .map(each -> Json.of(
                                 "peer",
-                                link.peer(),
+                                each.link.peer(),
                                 "node",
-                                Objects.toString(link.node(), ""),
+                                Objects.toString(each.link.node(), ""),
                                 "standby",
-                                link.isStandby()))
+                                each.link.isStandby(),
+                                "program",
+                                each.program.label()))
                         .toList()));
         return new PlainHttpEndpoint.Response(
                 healthy ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
@@ -61,31 +72,36 @@ record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, 
     private String metrics() {
         return gauge("restart_pending", "1 if another version than the running one is installed.", restartPending)
                 + gauge("reload_failed", "1 if the last reload was refused.", reloadFailed)
-                + byPeer("streams", "Local streams.", link -> 1, Double::sum)
+                + byPeer("streams", "Local streams.", each -> 1, Double::sum)
                 + byPeer(
                         "streams_disconnected",
                         "Local streams that no node serves.",
-                        link -> link.node() == null && !link.isStandby() ? 1 : 0,
+                        each -> each.link.node() == null && !each.link.isStandby() ? 1 : 0,
                         Double::sum)
                 + byPeer(
                         "streams_standby",
                         "Local streams that wait because another instance is active.",
-                        link -> link.isStandby() ? 1 : 0,
+                        each -> each.link.isStandby() ? 1 : 0,
+                        Double::sum)
+                + byPeer(
+                        "streams_unresponsive",
+                        "Local streams whose program has stopped answering.",
+                        each -> each.isUnresponsive() ? 1 : 0,
                         Double::sum)
                 + byPeer(
                         "backlog_bytes",
                         "The size of the unacknowledged stanzas.",
-                        FailoverLink.Status::backlogBytes,
+                        each -> each.link.backlogBytes(),
                         Double::sum)
                 + byPeer(
                         "backlog_age_seconds",
                         "The age of the oldest unacknowledged stanza.",
-                        link -> link.backlogAge().toMillis() / 1000.0,
+                        each -> each.link.backlogAge().toMillis() / 1000.0,
                         Double::max)
                 + byPeer(
                         "failovers",
                         "How often the open streams have changed their connection.",
-                        FailoverLink.Status::failovers,
+                        each -> each.link.failovers(),
                         Double::sum);
     }
 
@@ -98,10 +114,9 @@ record ConnectorStatus(List<FailoverLink.Status> links, boolean restartPending, 
     }
 
     /** Returns one series per peer. Several streams can use one account. */
-    private String byPeer(
-            String name, String help, ToDoubleFunction<FailoverLink.Status> value, BinaryOperator<Double> merge) {
+    private String byPeer(String name, String help, ToDoubleFunction<Stream> value, BinaryOperator<Double> merge) {
         Map<String, Double> values = new TreeMap<>();
-        links.forEach(link -> values.merge(link.peer(), value.applyAsDouble(link), merge));
+        streams.forEach(each -> values.merge(each.link.peer(), value.applyAsDouble(each), merge));
         StringBuilder text = new StringBuilder(header(name, help));
         values.forEach(
                 (peer, total) -> text.append("connector_" + name + "{peer=" + quote(peer) + "} " + total + "\n"));

@@ -3,8 +3,10 @@ package org.trestle.bridge.connector;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.handler.ssl.SslHandler;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.Objects;
+import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.bridge.link.ClientLink;
 import org.trestle.bridge.link.FailoverLink;
+import org.trestle.bridge.link.ProgramMonitor;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -44,6 +47,7 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
 
     private final FailoverLink.Environment environment;
     private final int componentPort;
+    private final Set<String> silentAccounts;
 
     /** The context for STARTTLS; null if that is not offered, or has been negotiated. */
     private @Nullable SSLContext tls;
@@ -56,11 +60,17 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
     private boolean managed;
     private int handled;
 
-    LocalClientStream(FailoverLink.Environment environment, @Nullable SSLContext tls, int componentPort) {
+    /** @param silentAccounts the accounts whose programs have failed a proof, so that their next login has to serve as one */
+    LocalClientStream(
+            FailoverLink.Environment environment,
+            @Nullable SSLContext tls,
+            int componentPort,
+            Set<String> silentAccounts) {
         super(Namespaces.CLIENT);
         this.environment = environment;
         this.tls = tls;
         this.componentPort = componentPort;
+        this.silentAccounts = silentAccounts;
     }
 
     @Override
@@ -172,11 +182,25 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
 
     @Override
     public void bound(Iq answer) {
+        received(answer);
         if (!answer.isError()) {
             phase = Phase.BOUND;
+            boolean needsProof = !silentAccounts.remove(account)
+                    && Objects.requireNonNull(link).wasStandby();
+            startMonitor(boundAddress(answer), needsProof ? ProgramMonitor.Proof.STANZA : ProgramMonitor.Proof.NONE);
         }
-        received(answer);
         proceed();
+    }
+
+    private static Jid boundAddress(Iq result) {
+        Element bind = Objects.requireNonNull(result.child("bind", Namespaces.BIND));
+        return Jid.of(Objects.requireNonNull(bind.child("jid", Namespaces.BIND)).text());
+    }
+
+    @Override
+    void onFailedProof() {
+        silentAccounts.add(account);
+        endKeepingLink(Duration.ZERO);
     }
 
     private void streamManagement(String element) {

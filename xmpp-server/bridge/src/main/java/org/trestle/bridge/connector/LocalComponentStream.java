@@ -3,12 +3,15 @@ package org.trestle.bridge.connector;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.bridge.link.ComponentLink;
 import org.trestle.bridge.link.FailoverLink;
+import org.trestle.bridge.link.ProgramMonitor;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.StanzaReader;
@@ -18,6 +21,12 @@ import org.trestle.protocol.xml.Token;
 
 /** The stream of a local component (XEP-0114). Its handshake succeeds when the connector and a node have accepted the secret. */
 final class LocalComponentStream extends LocalStream {
+    /** After this time, a program may have abandoned its handshake without closing the connection. xmpp.js waits 2 s. */
+    private static final Duration PROMPT_ANSWER_TIME = Duration.ofMillis(1500);
+
+    /** How long such a program has to connect again before another instance may take its lease. */
+    private static final Duration RECONNECT_TIME = Duration.ofSeconds(5);
+
     private final Supplier<ConnectorConfig> config;
     private final FailoverLink.Environment environment;
     private final Map<DomainJid, LocalComponentStream> byDomain;
@@ -25,6 +34,7 @@ final class LocalComponentStream extends LocalStream {
     private @Nullable DomainJid domain;
     private String streamId = "";
     private boolean accepted;
+    private long headerNanos;
 
     /** @param byDomain the authenticated streams of all components */
     LocalComponentStream(
@@ -54,6 +64,7 @@ final class LocalComponentStream extends LocalStream {
             return;
         }
         domain = to;
+        headerNanos = environment.timers().nanos();
         reader = StanzaReader.ofComponent(tag.lang());
         streamId = sendHeader(tag.defaultNamespace(), to, false);
     }
@@ -85,6 +96,10 @@ final class LocalComponentStream extends LocalStream {
         } else {
             LocalComponentStream previous = byDomain.put(component, this);
             finished().thenRun(() -> byDomain.remove(component, this));
+            if (previous != null && adoptLinkOf(previous)) {
+                connected();
+                return;
+            }
             if (previous != null) {
                 previous.end("conflict", "a newer connection of " + component + " has replaced this one");
             }
@@ -99,7 +114,16 @@ final class LocalComponentStream extends LocalStream {
             accepted = true;
             raiseLimits();
             write("<handshake/>");
+            boolean isPrompt = environment.timers().nanos() - headerNanos < PROMPT_ANSWER_TIME.toNanos();
+            startMonitor(
+                    Objects.requireNonNull(domain),
+                    isPrompt ? ProgramMonitor.Proof.NONE : ProgramMonitor.Proof.OWN_ADDRESS);
             proceed();
         }
+    }
+
+    @Override
+    void onFailedProof() {
+        endKeepingLink(RECONNECT_TIME);
     }
 }

@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,15 +20,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.bridge.link.FailoverLink;
+import org.trestle.bridge.link.ProgramMonitor;
 import org.trestle.bridge.link.StreamFailure;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaParseResult;
 import org.trestle.protocol.stanza.StanzaReader;
@@ -42,7 +48,8 @@ import org.trestle.protocol.xml.XmlWriter;
  * The stream of one local program. A subclass negotiates it and starts a link. This class passes the stanzas in both
  * directions, and stops reading from one side while the other is behind.
  */
-abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implements FailoverLink.Listener {
+abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
+        implements FailoverLink.Listener, ProgramMonitor.Program {
     private static final Logger log = LoggerFactory.getLogger(LocalStream.class);
 
     /** These limits only protect the connector's memory. The nodes apply their own, which are lower by default. */
@@ -51,17 +58,24 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
+    /** The input that is read although the link is full. A program that exits loses what is still in its own socket. */
+    private static final int MAX_READ_AHEAD_BYTES = 2 << 20;
+
     private final String contentNamespace;
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
     private Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
     private @Nullable Channel channel;
     private @Nullable FailoverLink link;
+    private @Nullable ProgramMonitor monitor;
     private @Nullable Future<?> loginTimeout;
     private IntSupplier maxBacklogBytes = () -> Integer.MAX_VALUE;
     private boolean headerSent;
     private boolean waiting;
     private boolean parsing;
     private boolean ended;
+    private boolean hasInputEnded;
+    private boolean hasOutputFailed;
+    private boolean withholdsStanzas;
 
     LocalStream(String contentNamespace) {
         this.contentNamespace = contentNamespace;
@@ -87,8 +101,10 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
     }
 
     /** Returns the state of the link, or null if the program has not tried to log in. */
-    final FailoverLink.@Nullable Status status() {
-        return link == null ? null : link.status();
+    final ConnectorStatus.@Nullable Stream status() {
+        return link == null
+                ? null
+                : new ConnectorStatus.Stream(link.status(), monitor == null ? ProgramState.UNKNOWN : monitor.state());
     }
 
     /** Returns whether this is a stream from that address which has not tried to log in. */
@@ -142,6 +158,56 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
         started.start();
     }
 
+    /** Continues the link that an ended stream has {@linkplain #endKeepingLink kept}, and returns false if there is none. */
+    final boolean adoptLinkOf(LocalStream previous) {
+        FailoverLink kept = previous.link;
+        if (kept == null || !previous.ended || !kept.isOpen()) {
+            return false;
+        }
+        previous.link = null;
+        previous.finishLink(false);
+        link = kept;
+        kept.handOverTo(this);
+        cancelLoginTimeout();
+        return true;
+    }
+
+    /** Starts to check the program, which has just been told of its session. */
+    final void startMonitor(Jid address, ProgramMonitor.Proof proof) {
+        monitor = new ProgramMonitor(Objects.requireNonNull(link), address, this);
+        withholdStanzas(proof == ProgramMonitor.Proof.OWN_ADDRESS);
+        monitor.start(proof);
+    }
+
+    /** Ends a stream whose program has not noticed the start of its session. */
+    abstract void onFailedProof();
+
+    @Override
+    public final void onProof(boolean hasSucceeded) {
+        if (hasSucceeded) {
+            withholdStanzas(false);
+        } else {
+            onFailedProof();
+        }
+    }
+
+    /** While this is on, the cluster keeps the stanzas, so the next stream or instance can still get them. */
+    private void withholdStanzas(boolean on) {
+        withholdsStanzas = on;
+        updateLinkReading();
+    }
+
+    private void updateLinkReading() {
+        if (link != null && !ended) {
+            // The remaining input of a program that has gone advances only while the acknowledgements are read.
+            link.reading(isProgramGone() || (!withholdsStanzas && channel().isWritable()));
+        }
+    }
+
+    private boolean isProgramGone() {
+        return hasInputEnded || hasOutputFailed;
+    }
+
     /** Handles no input until {@link #proceed}, because an answer of the cluster is pending. */
     final void suspend() {
         waiting = true;
@@ -163,7 +229,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
     }
 
     private void write(ByteBuf bytes) {
-        if (ended) {
+        if (ended || isProgramGone()) {
             bytes.release();
         } else {
             channel().writeAndFlush(bytes, channel().voidPromise());
@@ -172,6 +238,18 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
 
     @Override
     public final void received(Stanza stanza) {
+        write(stanza);
+        if (monitor != null) {
+            monitor.delivered(stanza);
+        }
+    }
+
+    @Override
+    public final void ping(Iq request) {
+        write(request);
+    }
+
+    private void write(Stanza stanza) {
         ByteBuf bytes = channel().alloc().buffer(stanza.payload().length + 256);
         stanza.encode(bytes);
         write(bytes);
@@ -181,7 +259,8 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
     final void forward(StanzaReader reader, Token.Child child) {
         StanzaParseResult result = reader.read(child);
         if (result instanceof StanzaParseResult.Valid valid) {
-            if (!Objects.requireNonNull(link).send(valid.stanza())) {
+            if (!Objects.requireNonNull(monitor).consumes(valid.stanza())
+                    && !Objects.requireNonNull(link).send(valid.stanza())) {
                 end("resource-constraint", "the nodes have not acknowledged the earlier stanzas");
             }
         } else if (result instanceof StanzaParseResult.Refused refused) {
@@ -210,31 +289,51 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
 
     @Override
     public final void channelWritabilityChanged(ChannelHandlerContext context) {
-        if (link != null && !ended) {
-            link.reading(context.channel().isWritable());
-        }
+        updateLinkReading();
         context.executor().execute(this::parse);
     }
 
+    @Override
+    public final void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ChannelOutputShutdownEvent) {
+            hasOutputFailed = true;
+            channelWritabilityChanged(context);
+        }
+    }
+
     private void parse() {
-        if (parsing || ended) {
-            return;
-        }
-        parsing = true;
-        try {
-            while (!ended && !waiting && acceptsStanzas() && handleNext()) {}
-        } finally {
-            parsing = false;
-        }
+        handleInput(this::acceptsStanzas);
         // While an answer is pending, reading continues for a little input, so that a closed connection is noticed.
-        boolean hasRoom = tokenizer.buffered() < XmlLimits.BEFORE_AUTHENTICATION.maxBytes();
-        channel().config().setAutoRead(ended || (waiting ? hasRoom : acceptsStanzas()));
+        long room = waiting || link == null || monitor == null
+                ? XmlLimits.BEFORE_AUTHENTICATION.maxBytes()
+                : Math.min(MAX_READ_AHEAD_BYTES, maxBacklogBytes.getAsInt() - link.backlogBytes());
+        channel().config().setAutoRead(ended || tokenizer.buffered() < room || (!waiting && acceptsStanzas()));
+    }
+
+    private void handleInput(BooleanSupplier hasRoom) {
+        if (!parsing) {
+            parsing = true;
+            try {
+                while (!ended && !waiting && hasRoom.getAsBoolean() && handleNext()) {}
+            } finally {
+                parsing = false;
+            }
+        }
     }
 
     /** Returns whether the link has room, and the program has not left the connector's own answers unread. */
     private boolean acceptsStanzas() {
-        return (link == null || (link.isWritable() && link.backlogBytes() < maxBacklogBytes.getAsInt()))
-                && channel().bytesBeforeWritable() < AUTHENTICATED.maxBytes();
+        return !isThrottled() && (isProgramGone() || channel().bytesBeforeWritable() < AUTHENTICATED.maxBytes());
+    }
+
+    @Override
+    public final boolean isThrottled() {
+        return link != null && (!link.isWritable() || link.backlogBytes() >= maxBacklogBytes.getAsInt());
+    }
+
+    /** Forwards the stanzas that backpressure has left unparsed. The link has room for them beyond its usual limit. */
+    private void forwardRemainingInput() {
+        handleInput(() -> monitor != null);
     }
 
     private boolean handleNext() {
@@ -265,6 +364,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
 
     /** Ends the stream with an error. The stanzas that the program has sent are still delivered. */
     final void end(String condition, String text) {
+        forwardRemainingInput();
         if (!ended) {
             StreamFailure failure = new StreamFailure(condition, text);
             log.info("closing the local stream from {}: {}", channel().remoteAddress(), failure);
@@ -272,15 +372,38 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
         }
     }
 
+    /** Ends the stream of a program that has failed its proof. Its next stream can take the link, with the lease, for this long. */
+    final void endKeepingLink(Duration time) {
+        StreamFailure failure = new StreamFailure(
+                "reset", "this instance has become active, but its program has not reacted; connect again");
+        log.info("closing the local stream from {}: {}", channel().remoteAddress(), failure);
+        closeChannel(failure.xml());
+        channel()
+                .eventLoop()
+                .schedule(
+                        () -> {
+                            if (link != null) {
+                                Objects.requireNonNull(monitor).report(ProgramState.UNRESPONSIVE);
+                                finishLink(!mayReconnect());
+                            }
+                        },
+                        time.toMillis(),
+                        TimeUnit.MILLISECONDS);
+    }
+
     private void close(String error, boolean forGood) {
-        if (ended) {
-            return;
+        if (!ended) {
+            closeChannel(error);
+            finishLink(forGood);
         }
+    }
+
+    private void closeChannel(String error) {
         if (!headerSent) {
             sendHeader(contentNamespace, null, false);
         }
         write(error + "</stream:stream>");
-        finishLink(forGood);
+        ended = true;
         channel().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         Future<?> timeout = channel()
                 .eventLoop()
@@ -298,8 +421,8 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
 
     @Override
     public final void channelInactive(ChannelHandlerContext context) {
-        // Backpressure may have left complete stanzas unparsed. They are at most one read, so the link has room.
-        while (!ended && !waiting && link != null && handleNext()) {}
+        hasInputEnded = true;
+        forwardRemainingInput();
         if (!ended) {
             finishLink(!mayReconnect());
         }
@@ -307,7 +430,13 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf> implemen
 
     @Override
     public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (cause instanceof IOException || cause instanceof DecoderException) {
+        if (cause instanceof IOException && !(cause instanceof SSLException)) {
+            // After a failed write, the input is still read to its end. A failed read closes the channel.
+            log.debug(
+                    "the local connection from {} has failed: {}",
+                    channel().remoteAddress(),
+                    FailureCauses.describe(cause));
+        } else if (cause instanceof SSLException || cause instanceof DecoderException) {
             log.info("lost the local connection from {}: {}", channel().remoteAddress(), FailureCauses.describe(cause));
             context.close();
         } else {

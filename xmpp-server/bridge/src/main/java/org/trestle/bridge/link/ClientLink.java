@@ -86,13 +86,7 @@ public final class ClientLink extends FailoverLink {
 
     /** Binds a resource with this request (RFC 6120 7), now or when a node is available. */
     public void bind(Iq request) {
-        Element.Builder bind = Element.of("bind", Namespaces.BIND)
-                .attribute(ConnectorProtocol.INSTANCE_ATTRIBUTE, environment.instance())
-                .attribute(ConnectorProtocol.LINK_ATTRIBUTE, uniqueName);
-        Objects.requireNonNull(request.child("bind", Namespaces.BIND))
-                .children()
-                .forEach(bind::child);
-        bindRequest = Iq.of(request.type(), request.from(), request.to(), request.id(), bind.build());
+        bindRequest = request;
         bindNanos = now();
         startSession();
     }
@@ -210,8 +204,17 @@ public final class ClientLink extends FailoverLink {
                     + leaseRequest(false).xml() + "/>");
         } else if (current != null && bindRequest != null) {
             lastBindNanos = now();
-            current.write(StanzaResendBuffer.encode(bindRequest));
+            current.write(StanzaResendBuffer.encode(withLeaseRequest(bindRequest)));
         }
+    }
+
+    private Iq withLeaseRequest(Iq request) {
+        Element.Builder bind = Element.of("bind", Namespaces.BIND);
+        leaseRequest(false).attributes().forEach(bind::attribute);
+        Objects.requireNonNull(request.child("bind", Namespaces.BIND))
+                .children()
+                .forEach(bind::child);
+        return Iq.of(request.type(), request.from(), request.to(), request.id(), bind.build());
     }
 
     private void onStreamManagement(Connection connection, StartTag tag) {
@@ -319,7 +322,7 @@ public final class ClientLink extends FailoverLink {
         private int reported = received;
 
         Connection(NodeAddress node) {
-            super(node, environment.timers());
+            super(node, environment);
         }
 
         @Override

@@ -61,7 +61,7 @@ public final class ComponentLink extends FailoverLink {
     private StanzaPosition position = StanzaPosition.START;
 
     private boolean hasLease;
-    private boolean hasWaited;
+
     private long requestedCount;
     private long nextReturnNanos;
     private long newestSinceNanos;
@@ -167,10 +167,10 @@ public final class ComponentLink extends FailoverLink {
 
     private void onOtherInstanceActive() {
         if (newest == null) {
-            if (!hasWaited) {
+            if (!wasStandby()) {
                 log.info("another instance of {} is active; waiting as its standby", domain);
             }
-            hasWaited = true;
+
             onStandby();
         } else if (!hasLease) {
             fail(LEASE_ENDED); // Both instances were connected before the cluster's upgrade.
@@ -296,7 +296,7 @@ public final class ComponentLink extends FailoverLink {
         private StanzaPosition reportedPosition = StanzaPosition.START;
 
         Connection(NodeAddress node) {
-            super(node, environment.timers());
+            super(node, environment);
         }
 
         @Override

@@ -121,7 +121,7 @@ public abstract class FailoverLink {
 
     private final NodeDialer.Port port;
     private final String peerName;
-    private final Listener listener;
+    private Listener listener;
     private final Map<String, CompletableFuture<Iq>> requests = new HashMap<>();
 
     /** The last failure of each node, so that a failure that repeats is logged once. */
@@ -138,6 +138,7 @@ public abstract class FailoverLink {
     private Timers.@Nullable Timer nextTick;
     private boolean ackRequested;
     private boolean paused;
+    private boolean wasStandby;
     private int nextNode;
     private int sendingConnections;
     private long requestCount;
@@ -182,9 +183,15 @@ public abstract class FailoverLink {
 
     /** Starts to connect. */
     public final void start() {
+        environment.nodes().isolation().onLinkStarted(now());
         standbyUntilNanos = now();
         usableNanos = now();
         tick();
+    }
+
+    /** Passes the further stanzas and events to another listener. */
+    public final void handOverTo(Listener next) {
+        listener = next;
     }
 
     /** Sends a stanza, now or when a node is available. Returns false if too many are unacknowledged. */
@@ -281,6 +288,7 @@ public abstract class FailoverLink {
     }
 
     private void closeConnections() {
+        environment.nodes().isolation().onLinkClosed(now());
         beforeClose();
         state = State.CLOSED;
         if (nextTick != null) {
@@ -310,7 +318,7 @@ public abstract class FailoverLink {
         }
     }
 
-    final boolean isOpen() {
+    public final boolean isOpen() {
         return state == State.OPEN;
     }
 
@@ -357,14 +365,23 @@ public abstract class FailoverLink {
         if (sending != null && !paused && isOpen()) {
             usableNanos = now();
         } else if (giveUpAfter != null && now() - usableNanos > giveUpAfter.toNanos()) {
-            String time = " for " + giveUpAfter.toSeconds() + " s";
-            fail(
-                    sending != null && paused
-                            ? new StreamFailure("resource-constraint", "the program has not read its stanzas" + time)
-                            : new StreamFailure(
-                                    "remote-connection-failed",
-                                    "no node has served this stream" + time + " (" + lastFailure
-                                            + "); check the network and the cluster's quorum, and connect again"));
+            giveUp(" for " + giveUpAfter.toSeconds() + " s");
+        }
+    }
+
+    private void giveUp(String time) {
+        if (isStandby()) {
+            // A standby that hangs does not return, so the cluster stops counting on it.
+            close();
+            listener.failed(new StreamFailure(
+                    "reset", "another instance has been active" + time + "; connect again to remain its standby"));
+        } else if (sending != null && paused) {
+            fail(new StreamFailure("resource-constraint", "the program has not read its stanzas" + time));
+        } else {
+            fail(new StreamFailure(
+                    "remote-connection-failed",
+                    "no node has served this stream" + time + " (" + lastFailure
+                            + "); check the network and the cluster's quorum, and connect again"));
         }
     }
 
@@ -407,13 +424,22 @@ public abstract class FailoverLink {
     }
 
     final LeaseRequest leaseRequest(boolean isRenewal) {
-        return new LeaseRequest(environment.instance(), uniqueName, isRenewal);
+        return new LeaseRequest(
+                environment.instance(),
+                uniqueName,
+                isRenewal,
+                environment.nodes().isolation().wasIsolated(now()));
     }
 
-    /** Records a node's answer that another instance is active. A link does not give up while it gets these. */
+    /** Records a node's answer that another instance is active. */
     final void onStandby() {
-        usableNanos = now();
+        wasStandby = true;
         standbyUntilNanos = now() + FAILOVER_TIMEOUT.toNanos();
+    }
+
+    /** Returns whether the link has had to wait for another instance. */
+    public final boolean wasStandby() {
+        return wasStandby;
     }
 
     private boolean isStandby() {
@@ -434,7 +460,9 @@ public abstract class FailoverLink {
     /** Resends the unacknowledged stanzas over this connection, and sends all later ones over it. */
     final void sendOver(NodeConnection connection, boolean hasRequestedAck) {
         sending = connection;
-        sendingConnections++;
+        if (sendingConnections++ == 0) {
+            usableNanos = now();
+        }
         awaitingAcksNanos = now();
         ackRequested = hasRequestedAck;
         output.resend(connection::write);
@@ -454,6 +482,9 @@ public abstract class FailoverLink {
     /** Handles the acknowledgement of the first {@code count} stanzas. */
     final void onAcknowledged(long count) {
         ackRequested = false;
+        if (count > output.acknowledged()) {
+            usableNanos = now(); // A finishing link continues for as long as its stanzas advance.
+        }
         output.acknowledge(count);
         if (backlogAge().compareTo(STALL_TIMEOUT.first()) < 0) {
             stallTimeout = STALL_TIMEOUT.first();

@@ -44,6 +44,8 @@ public final class KnownNodes {
     /** The node that has answered at each address. One node can have several addresses. */
     private final Map<NodeAddress, String> nodeIds = new HashMap<>();
 
+    private final IsolationDetector isolation = new IsolationDetector();
+
     private NodeList learned;
     private List<NodeAddress> discovered = List.of();
     private @Nullable String presentedFingerprint;
@@ -66,6 +68,10 @@ public final class KnownNodes {
         onChange = reloaded.onChange;
         discovered = List.of();
         refreshedNanos = null;
+    }
+
+    IsolationDetector isolation() {
+        return isolation;
     }
 
     /** Returns the addresses in order of preference. */

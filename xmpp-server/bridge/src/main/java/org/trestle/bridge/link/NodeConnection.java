@@ -25,6 +25,7 @@ abstract class NodeConnection implements NodeSocket.Listener {
 
     private final NodeAddress node;
     private final Timers timers;
+    private final IsolationDetector isolation;
     private Tokenizer tokenizer = new Tokenizer(LIMITS);
     private @Nullable NodeSocket socket;
     private @Nullable StreamFailure failure;
@@ -34,9 +35,10 @@ abstract class NodeConnection implements NodeSocket.Listener {
     private boolean paused;
     private long lastReadNanos;
 
-    NodeConnection(NodeAddress node, Timers timers) {
+    NodeConnection(NodeAddress node, FailoverLink.Environment environment) {
         this.node = node;
-        this.timers = timers;
+        this.timers = environment.timers();
+        this.isolation = environment.nodes().isolation();
         this.lastReadNanos = timers.nanos();
     }
 
@@ -100,6 +102,9 @@ abstract class NodeConnection implements NodeSocket.Listener {
             paused = !on;
             lastReadNanos = timers.nanos();
             socket.reading(on);
+            if (on) {
+                timers.after(Duration.ZERO, this::parse);
+            }
         }
     }
 
@@ -168,8 +173,15 @@ abstract class NodeConnection implements NodeSocket.Listener {
     public final void received(ByteBuf bytes) {
         lastReadNanos = timers.nanos();
         answered = true;
+        isolation.onInput(lastReadNanos);
         tokenizer.append(bytes);
-        for (Token token = tokenizer.next(); token != null && !closed; token = tokenizer.next()) {
+        parse();
+    }
+
+    /** Stops at a pause, so that the cluster keeps the stanzas that the receiver has not taken. */
+    private void parse() {
+        Token token;
+        while (!closed && !paused && (token = tokenizer.next()) != null) {
             if (token instanceof Token.Header header) {
                 onHeader(header.tag());
             } else if (token instanceof Token.Child child && child.tag().is("error", Namespaces.STREAM)) {

@@ -1,6 +1,7 @@
 package org.trestle.bridge.connector;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Scanner;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -150,6 +152,39 @@ final class ConnectorServiceTest {
         connector.reload(config(""));
         readUntil(second.program(), "not-authorized");
         first.assertConnected();
+    }
+
+    @Test
+    void aProgramThatHasAbandonedItsHandshakeGetsItsSessionOverANewStream() throws Exception {
+        Socket abandoned = handshake("127.0.0.1", "cb1");
+        Socket atNode = acceptAtNode();
+        write(atNode, HEADER + "id='1'>");
+        for (int repeated = 0; repeated < 8; repeated++) {
+            readUntil(atNode, "</handshake>");
+            write(atNode, ConnectorProtocol.STANDBY.toString());
+        }
+        write(atNode, "<handshake lease='1'/><message from='bob@example.com' to='cb1.example.com' id='waiting'/>");
+        write(
+                abandoned,
+                "<iq type='result' id='" + readUntil(abandoned, "alive-\\w+-2").group() + "'/>");
+        readUntil(abandoned, "<reset");
+        readUntil(handshake("127.0.0.1", "cb1"), "<handshake/>.*waiting");
+    }
+
+    @Test
+    void allThatAProgramWroteBeforeItClosedIsForwarded() throws Exception {
+        Bridge bridge = connect("127.0.0.1", "cb1");
+        String message = "<message to='bob@example.com'><body>" + "x".repeat(1000) + "</body></message>";
+        write(bridge.program(), message.repeat(2000) + "<message to='bob@example.com' id='last'/>");
+        bridge.program().close();
+        // The node acknowledges nothing, so the link is full after half of the batch.
+        bridge.atNode().setSoTimeout(TIMEOUT_MILLIS);
+        assertEquals(
+                2001,
+                new Scanner(bridge.atNode().getInputStream(), UTF_8)
+                        .findAll("<message ")
+                        .limit(2001)
+                        .count());
     }
 
     @Test

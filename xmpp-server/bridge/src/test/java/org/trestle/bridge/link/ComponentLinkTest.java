@@ -136,8 +136,20 @@ final class ComponentLinkTest {
     }
 
     @Test
-    void aStandbyWaitsWithoutLimitAndIsToldWhenItLosesTheLease() {
+    void aStandbyIsToldWhyItHasWaited() {
         link = new ComponentLink(nodes.environment(Duration.ofSeconds(5)), BRIDGE, "secret", false, nodes);
+        link.start();
+        a = accept("a", ConnectorProtocol.STANDBY.toString());
+        for (int tick = 0; tick < 21; tick++) {
+            a.send(ConnectorProtocol.STANDBY.toString());
+            nodes.pass(250);
+        }
+        assertEquals(List.of("failed: reset"), nodes.events);
+    }
+
+    @Test
+    void aStandbyWaitsAndIsToldWhenItLosesTheLease() {
+        link = new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes);
         link.start();
         a = accept("a", ConnectorProtocol.STANDBY.toString());
         for (int tick = 0; tick < 40; tick++) {

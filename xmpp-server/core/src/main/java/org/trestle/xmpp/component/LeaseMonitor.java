@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,8 +48,8 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
     /** How long a holder may have no connection if no standby takes over. */
     private static final int EXPIRY_SECONDS = 30;
 
-    /** How long a standby stays listed without asking. A service account's program pauses between its logins. */
-    private static final int STANDBY_SECONDS = 10;
+    /** How long a standby stays listed once it no longer counts as asking. A service account's program pauses between its logins. */
+    private static final int STANDBY_SECONDS = 9;
 
     private static final int HISTORY_SECONDS = 24 * 60 * 60;
 
@@ -157,6 +156,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         servingSeconds.updateAndGet(seconds -> Math.min(seconds + 1, EXPIRY_SECONDS));
         Map<String, Lease> all = leases.all();
         counters.keySet().retainAll(all.keySet());
+        leases.expireRequests();
         all.forEach((address, lease) -> {
             Counters counted = counters.computeIfAbsent(address, first -> new Counters());
             // A former holder's session may have moved here since it has lost the lease.
@@ -221,9 +221,10 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
 
     /** Removes the standbys that no longer ask this node, and those of nodes that are down. */
     private void checkStandbys(String address, Lease lease, Counters counted) {
-        Set<Lease.Standby> recent = leases.takeRecentStandbys(address);
+
         List<Lease.Standby> silent = lease.standbys().stream()
-                .filter(each -> each.node().equals(cluster.self()) ? !recent.contains(each) : !isUp(each.node()))
+                .filter(each ->
+                        each.node().equals(cluster.self()) ? !leases.isAsking(address, each) : !isUp(each.node()))
                 .toList();
         counted.silentStandbys.keySet().retainAll(silent);
         List<Lease.Standby> gone = new ArrayList<>();

@@ -2,10 +2,10 @@ package org.trestle.xmpp.lease;
 
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +22,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
 
 /**
@@ -36,6 +37,9 @@ public final class ConnectorLeases {
 
     /** Beyond this number of rows, a service account's row is deleted with its session. The limits of sessions bound the rest. */
     private static final int MAX_ROWS_WITH_HISTORY = 1000;
+
+    /** A standby repeats its request within this time. A single request may have been delayed by an outage. */
+    private static final Duration REPEAT_TIME = Duration.ofSeconds(2);
 
     /** One request of a connector, for the session with this ID. */
     public record Claim(String address, String session, LeaseRequest request, InetSocketAddress peer) {
@@ -57,7 +61,7 @@ public final class ConnectorLeases {
 
     private final Cluster cluster;
     private final Timers timers;
-    private final Map<String, Set<Lease.Standby>> recentStandbys = new ConcurrentHashMap<>();
+    private final Map<String, Map<Lease.Standby, Long>> requestNanos = new ConcurrentHashMap<>();
 
     public ConnectorLeases(Cluster cluster, Timers timers) {
         this.cluster = cluster;
@@ -140,9 +144,9 @@ public final class ConnectorLeases {
                     if (!lease.standbys().contains(standby)) {
                         return Verdict.TOO_MANY_STANDBYS;
                     }
-                    recentStandbys
-                            .computeIfAbsent(claim.address, first -> ConcurrentHashMap.newKeySet())
-                            .add(standby);
+                    requestNanos
+                            .computeIfAbsent(claim.address, first -> new ConcurrentHashMap<>())
+                            .put(standby, timers.nanos());
                     return Verdict.STANDBY;
                 });
     }
@@ -171,14 +175,22 @@ public final class ConnectorLeases {
         if (waiting.standbys().size() > MAX_STANDBYS) {
             return lease;
         }
-        return holder != null && holder.isOverdue()
+        // An outage that has also hit the standby says nothing about the holder, which needs time to return.
+        boolean isWitness = !claim.request.wasIsolated() && isAsking(claim.address, standby);
+        return holder != null && (holder.isUnresponsive() || (holder.isOverdue() && isWitness))
                 ? waiting.vacated(Lease.Cause.UNREACHABLE, timers.now(), name)
                 : waiting;
     }
 
     private Lease acquired(Lease lease, Claim claim) {
-        return lease.withHolder(
-                        new Lease.Holder(claim.instance(), claim.request.link(), claim.session, timers.now(), 0, false))
+        return lease.withHolder(new Lease.Holder(
+                        claim.instance(),
+                        claim.request.link(),
+                        claim.session,
+                        timers.now(),
+                        0,
+                        false,
+                        ProgramState.UNKNOWN))
                 .withoutStandbys(each -> each.instance().name().equals(claim.request.instance()));
     }
 
@@ -193,6 +205,14 @@ public final class ConnectorLeases {
         });
     }
 
+    /** Records the state of the holder's program, unless another link holds the lease. Requires feature level 9. */
+    public CompletionStage<Lease> report(String address, String link, ProgramState program) {
+        return update(address, lease -> {
+            Lease.Holder holder = lease.holder();
+            return holder != null && holder.link().equals(link) ? lease.withHolder(holder.withProgram(program)) : lease;
+        });
+    }
+
     /** Ends a lease if this session holds it. If the commit fails, the lease expires instead. */
     public CompletionStage<Lease> release(String address, String session) {
         return update(address, lease -> {
@@ -202,7 +222,8 @@ public final class ConnectorLeases {
             // Some programs bind a new resource for every call.
             boolean isSingleUse = !isComponent(address)
                     && lease.standbys().isEmpty()
-                    && lease.history().isEmpty();
+                    && lease.history().isEmpty()
+                    && !Objects.requireNonNull(lease.holder()).isUnresponsive();
             return isSingleUse ? Lease.UNUSED : lease.vacated(Lease.Cause.CLOSED, timers.now(), "");
         });
     }
@@ -222,9 +243,20 @@ public final class ConnectorLeases {
         return update(address, lease -> lease.isInUse() ? lease : Lease.UNUSED);
     }
 
-    /** Returns the standbys that have asked this node since the previous call. */
-    public Set<Lease.Standby> takeRecentStandbys(String address) {
-        return Objects.requireNonNullElse(recentStandbys.remove(address), Set.of());
+    /** Returns whether a standby has just asked this node for the lease. */
+    public boolean isAsking(String address, Lease.Standby standby) {
+        Long nanos = requestNanos.getOrDefault(address, Map.of()).get(standby);
+        return nanos != null && isRecent(nanos);
+    }
+
+    private boolean isRecent(long nanos) {
+        return timers.nanos() - nanos < REPEAT_TIME.toNanos();
+    }
+
+    /** Forgets the standbys that have stopped asking this node. */
+    public void expireRequests() {
+        requestNanos.values().forEach(standbys -> standbys.values().removeIf(nanos -> !isRecent(nanos)));
+        requestNanos.values().removeIf(Map::isEmpty);
     }
 
     /** Changes a lease, and returns its new state. The function is called again after each conflict. */

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
+import org.trestle.protocol.connector.ProgramState;
 
 /**
  * The replicated state of one address behind connectors. A lease never passes directly from one instance to another: it is
@@ -36,13 +37,27 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
      * @param isOverdue whether it has had no connection for so long that a standby may take over
      */
     public record Holder(
-            Instance instance, String link, String session, Instant since, int renewals, boolean isOverdue) {
+            Instance instance,
+            String link,
+            String session,
+            Instant since,
+            int renewals,
+            boolean isOverdue,
+            ProgramState program) {
         Holder renewedBy(Instance from) {
-            return new Holder(from, link, session, since, renewals + 1, false);
+            return new Holder(from, link, session, since, renewals + 1, false, program);
         }
 
         public Holder withOverdue(boolean overdue) {
-            return new Holder(instance, link, session, since, renewals, overdue);
+            return new Holder(instance, link, session, since, renewals, overdue, program);
+        }
+
+        Holder withProgram(ProgramState reported) {
+            return new Holder(instance, link, session, since, renewals, isOverdue, reported);
+        }
+
+        public boolean isUnresponsive() {
+            return program == ProgramState.UNRESPONSIVE;
         }
     }
 
@@ -55,7 +70,9 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
     public enum Cause {
         CLOSED,
         UNREACHABLE,
-        SWITCHED
+        SWITCHED,
+        /** Requires feature level 9. */
+        UNRESPONSIVE
     }
 
     public Lease {
@@ -105,7 +122,8 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
         if (holder == null) {
             return this;
         }
-        Ending ending = new Ending(holder.instance, holder.session, time, cause);
+        Ending ending =
+                new Ending(holder.instance, holder.session, time, holder.isUnresponsive() ? Cause.UNRESPONSIVE : cause);
         return new Lease(
                 null,
                 next,
@@ -139,6 +157,9 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
                 out.writeLong(ending.time.toEpochMilli());
                 out.writeUTF(ending.cause.name());
             }
+            if (holder != null && holder.program != ProgramState.UNKNOWN) {
+                out.writeUTF(holder.program.name());
+            }
         });
     }
 
@@ -154,7 +175,8 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
                         in.readUTF(),
                         Instant.ofEpochMilli(in.readLong()),
                         in.readInt(),
-                        in.readBoolean())
+                        in.readBoolean(),
+                        ProgramState.UNKNOWN)
                 : null;
         String successor = in.readUTF();
         List<Standby> standbys = new ArrayList<>();
@@ -165,6 +187,9 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
         for (int left = in.readUnsignedByte(); left > 0; left--) {
             history.add(new Ending(
                     readInstance(in), in.readUTF(), Instant.ofEpochMilli(in.readLong()), Cause.valueOf(in.readUTF())));
+        }
+        if (holder != null && in.available() > 0) {
+            holder = holder.withProgram(ProgramState.valueOf(in.readUTF()));
         }
         return new Lease(holder, successor, standbys, history);
     }

@@ -4,11 +4,13 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.runtime.ports.NodeListQuery;
+import org.trestle.xmpp.lease.ConnectorLeases;
 
 /** Registers the support for connectors, and the monitoring of components, with the node. */
 public final class ConnectorCapability {
     public static final Capability DECLARATION = Capability.builder()
             .feature(NodeListFeature::new)
+            .feature(ProgramReportFeature::new)
             .commands(ConnectorCommands::definitions)
             .table(MissingComponentAlarms.TABLE, TableKind.LIVE_STATE)
             .metric(
@@ -17,6 +19,9 @@ public final class ConnectorCapability {
             .alarm(
                     MissingComponentAlarms.TYPE,
                     "A call bridge or gateway that was connected has had no connection to any node for 30 s. `about` is its name.")
+            .alarm(
+                    UnresponsiveProgramAlarms.TYPE,
+                    "A program behind a connector has stopped answering. If it has lost its lease, the alarm ends when it returns, or after 15 minutes. `about` is its address.")
             .build();
 
     private ConnectorCapability() {}
@@ -25,6 +30,9 @@ public final class ConnectorCapability {
         MissingComponentAlarms missing = new MissingComponentAlarms(
                 node.cluster(), node.callBridges(), node.settings()::domainNames, node.timers(), node.metrics());
         node.hooks().addAlarms(missing);
+        node.hooks()
+                .addAlarms(new UnresponsiveProgramAlarms(
+                        new ConnectorLeases(node.cluster(), node.timers()), node.timers()));
         node.hooks().closeWithNode("the record of components", missing);
         node.hooks()
                 .addCommands(

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -23,12 +24,11 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.operations.diagnostics.journal.BridgeFailoverJournalEntry;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -46,8 +46,13 @@ import org.trestle.xmpp.lease.Lease;
 public final class BridgeInstanceCommands implements Subsystem {
     private static final int MAX_FAILOVERS = 5;
 
-    /** This exceeds the time for which a standby that has gone keeps its reservation. */
-    private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(15);
+    /** This exceeds the time for which a standby that has gone keeps its reservation, or one that hangs its lease. */
+    private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(25);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** A connector that has not reported on its program after this time is of release 1.2. */
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(3);
 
     private final Cluster cluster;
     private final CallBridges callBridges;
@@ -171,12 +176,19 @@ public final class BridgeInstanceCommands implements Subsystem {
             all.add(new BridgeStatus.Instance(
                     holder.instance().name(),
                     holder.instance().host(),
-                    isUnreachable ? "unreachable" : "active",
+                    isUnreachable ? "unreachable" : roleOf(holder.program()),
                     isUnreachable ? null : holder.since().truncatedTo(ChronoUnit.SECONDS)));
         }
         lease.standbyInstances()
                 .forEach(each -> all.add(new BridgeStatus.Instance(each.name(), each.host(), "standby", null)));
         return all;
+    }
+
+    private static String roleOf(ProgramState program) {
+        return switch (program) {
+            case UNKNOWN, WORKING -> "active";
+            case STARTING, UNRESPONSIVE -> program.label();
+        };
     }
 
     private boolean holderReceives(String address, Lease lease) {
@@ -232,49 +244,57 @@ public final class BridgeInstanceCommands implements Subsystem {
                         ErrorCategory.MISSING,
                         wanted + " is no standby of " + address + "; choose one of: " + String.join(", ", standbys)));
         String seeStatus = "; see \"xmpp callbridge status " + address + "\"";
-        if (!Await.done(leases.switchTo(address, target), Await.CHANGE_TIMEOUT)
-                .successor()
-                .equals(target)) {
+        Lease vacant = Await.done(leases.switchTo(address, target), Await.CHANGE_TIMEOUT);
+        if (!vacant.successor().equals(target)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "no instance holds the lease of " + address + ", or " + target
                             + " has just gone; nothing was changed" + seeStatus);
         }
-        awaitActive(address, target, seeStatus);
+        awaitWorking(address, target, vacant, seeStatus);
         return Confirmation.of(target + " is now the active instance of " + address);
     }
 
-    private void awaitActive(String address, String target, String seeStatus) throws ConsoleException {
-        CompletableFuture<Boolean> active = new CompletableFuture<>();
-        Runnable check = () -> {
+    /** Waits until the successor's program has shown that it works. */
+    private void awaitWorking(String address, String target, Lease vacant, String seeStatus) throws ConsoleException {
+        long start = System.nanoTime();
+        for (long waited = 0; waited < SWITCH_TIMEOUT.toNanos(); waited = System.nanoTime() - start) {
             Lease lease = leases.of(address);
-            if (lease.holder() != null
-                    && lease.holder().instance().name().equals(target)
-                    && holderReceives(address, lease)) {
-                active.complete(true);
+            Lease.Holder holder = lease.holder();
+            if (!lease.history().equals(vacant.history())
+                    || !target.equals(
+                            holder == null
+                                    ? lease.successor()
+                                    : holder.instance().name())) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "the switch has failed, because the program on " + target
+                                + " has ended or does not answer; the previous instance or another standby takes over"
+                                + seeStatus);
             }
-        };
-        ListenerRegistration watching = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
-            @Override
-            public void bound(Binding binding) {
-                check.run();
+            if (holder != null
+                    && holderReceives(address, lease)
+                    && (holder.program() == ProgramState.WORKING
+                            || (holder.program() == ProgramState.UNKNOWN
+                                    && waited > REPORT_TIMEOUT.toNanos()
+                                    && answersPing(address)))) {
+                return;
             }
-
-            @Override
-            public void attached(ComponentConnectionEntry connection) {
-                check.run();
-            }
-        });
-        try {
-            check.run();
-            Await.local(
-                    active,
-                    SWITCH_TIMEOUT,
-                    "the active instance was disconnected, but " + target + " has not taken over, so any instance may"
-                            + seeStatus);
-        } finally {
-            watching.close();
+            Await.done(
+                    new CompletableFuture<Boolean>()
+                            .completeOnTimeout(true, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS),
+                    SWITCH_TIMEOUT);
         }
+        throw new ConsoleException(
+                ErrorCategory.BUSY,
+                "the active instance was disconnected, but the program on " + target + " has not answered within "
+                        + SWITCH_TIMEOUT.toSeconds() + " s" + seeStatus);
+    }
+
+    private boolean answersPing(String address) throws ConsoleException {
+        return Await.done(measure(address, new ConcurrentSkipListSet<>()), Await.CHANGE_TIMEOUT)
+                        .responseMillis()
+                != null;
     }
 
     private String switchableAddress(String name) throws ConsoleException {

@@ -21,7 +21,7 @@ record BridgeStatus(
         List<Failover> failovers) {
     /**
      * @param name null for a connection without a lease
-     * @param role {@code active}, {@code unreachable} or {@code standby}
+     * @param role {@code active}, {@code starting}, {@code unresponsive}, {@code unreachable} or {@code standby}
      */
     record Instance(
             @Nullable String name,

@@ -23,6 +23,7 @@ import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NodeDialer;
 import org.trestle.bridge.link.NodeSocket;
+import org.trestle.bridge.link.ProgramMonitor;
 import org.trestle.bridge.link.StreamFailure;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
@@ -38,7 +39,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
 /** A machine with a connector, and with a program that starts afresh whenever its stream ends. It can be paused and cut off. */
-public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener {
+public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener, ProgramMonitor.Program {
     private static final Duration GIVE_UP_AFTER = Duration.ofSeconds(60);
 
     /** Like Jicofo, the program waits this long before it connects again. */
@@ -55,7 +56,10 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     private final BiConsumer<Term, Stanza> inbox;
     private final Set<String> unreachable = new HashSet<>();
     private final List<Socket> sockets = new ArrayList<>();
+    private final List<Runnable> unread = new ArrayList<>();
     private FailoverLink link;
+    private ProgramMonitor monitor;
+    private boolean hangs;
     private @Nullable Term term;
     private int terms;
     private boolean hasExited;
@@ -120,6 +124,24 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         });
     }
 
+    /** Stops or continues the program, while its connector keeps running. */
+    public void hang(boolean on) {
+        host.control().execute(() -> {
+            hangs = on;
+            List<Runnable> events = List.copyOf(unread);
+            unread.clear();
+            events.forEach(this::runInProgram);
+        });
+    }
+
+    private void runInProgram(Runnable event) {
+        if (hangs) {
+            unread.add(event);
+        } else {
+            event.run();
+        }
+    }
+
     public void pause(boolean on) {
         world.trace(() -> name() + (on ? " is paused" : " continues"));
         host.pause(on);
@@ -137,7 +159,7 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     void send(Function<Term, Stanza> stanza) {
         if (host.isRunning()) {
             host.control().execute(() -> {
-                if (term != null && !link.send(stanza.apply(term))) {
+                if (!hangs && term != null && !link.send(stanza.apply(term))) {
                     world.fail("the buffer of " + name() + " is full");
                 }
             });
@@ -175,19 +197,51 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         if (term == null) {
             term = new Term(name() + "-" + ++terms, world.nanos());
             world.trace(() -> term + " begins");
+            monitor = new ProgramMonitor(link, address, this);
+            monitor.start(ProgramMonitor.Proof.NONE);
         }
     }
 
     @Override
     public void received(Stanza stanza) {
         inbox.accept(term, stanza);
+        if (stanza instanceof Iq iq && iq.isRequest()) {
+            answer(iq);
+        }
+        monitor.delivered(stanza);
     }
+
+    @Override
+    public void ping(Iq request) {
+        answer(request);
+    }
+
+    private void answer(Iq request) {
+        Term asked = term;
+        environment
+                .timers()
+                .after(
+                        world.between(1, 500),
+                        () -> runInProgram(() -> {
+                            if (term == asked && !monitor.consumes(request.result())) {
+                                link.send(request.result());
+                            }
+                        }));
+    }
+
+    @Override
+    public boolean isThrottled() {
+        return !link.isWritable();
+    }
+
+    @Override
+    public void onProof(boolean hasSucceeded) {}
 
     @Override
     public void failed(StreamFailure failure) {
         term = null;
         if (!hasExited) {
-            environment.timers().after(RETRY_DELAY, this::start);
+            runInProgram(() -> environment.timers().after(RETRY_DELAY, this::start));
         }
     }
 

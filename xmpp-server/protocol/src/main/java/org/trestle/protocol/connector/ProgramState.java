@@ -1,0 +1,38 @@
+package org.trestle.protocol.connector;
+
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.xml.Element;
+
+/** What a connector knows about its program. It reports each change in an IQ to the server, and leases store these names. */
+public enum ProgramState {
+    /** The connector has not reported yet, or is of release 1.2. */
+    UNKNOWN,
+    /** The program has waited for its session, and has yet to show that it has noticed the start. */
+    STARTING,
+    WORKING,
+    UNRESPONSIVE;
+
+    public static final String ELEMENT = "program";
+
+    /** Returns the content of the report for this link. */
+    public Element report(String link) {
+        return Element.of(ELEMENT, ConnectorProtocol.NAMESPACE)
+                .attribute(ConnectorProtocol.LINK_ATTRIBUTE, link)
+                .attribute("state", label())
+                .build();
+    }
+
+    /** Returns the state in a report, or null if it has no valid one. */
+    public static @Nullable ProgramState read(Element report) {
+        return Stream.of(values())
+                .filter(each -> each.label().equals(report.attribute("state")))
+                .findAny()
+                .orElse(null);
+    }
+
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
