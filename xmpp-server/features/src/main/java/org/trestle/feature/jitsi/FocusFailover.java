@@ -1,15 +1,12 @@
 package org.trestle.feature.jitsi;
 
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -19,19 +16,17 @@ import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.handover.Handover;
 
 /**
  * Hands running meetings over to the next focus. Clients leave a meeting when its focus leaves, so the occupants of an ended
- * focus session stay for a limited time. The successor gets a conference request for each of these rooms, and its join
+ * focus session stay during a {@link Handover}. The successor gets a conference request for each of these rooms, and its join
  * replaces the occupant without a departure. It then offers a new media session to every participant.
  *
  * <p>The remaining occupants are the only replicated state. Every node follows them, and the node that serves the successor
  * sends the requests, so any node can fail meanwhile. Thread-safe.
  */
 final class FocusFailover implements RoomRules, AutoCloseable {
-    /** How long meetings wait for the successor. After that, clients learn that the focus has left, and join again. */
-    static final Duration TIMEOUT = Duration.ofSeconds(30);
-
     /** Jicofo uses a thread for each request, and fails one whose join has taken 15 s. */
     static final int MAX_REQUESTS_IN_FLIGHT = 50;
 
@@ -41,10 +36,6 @@ final class FocusFailover implements RoomRules, AutoCloseable {
      */
     private static final Duration STARTUP_DELAY = Duration.ofSeconds(1);
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
-    private static final Logger LOG = LoggerFactory.getLogger(FocusFailover.class);
-
     private final FeatureContext context;
     private final Cluster cluster;
     private final Timers timers;
@@ -52,7 +43,7 @@ final class FocusFailover implements RoomRules, AutoCloseable {
     private final JitsiInstallations installations;
 
     /** The ended focus sessions that still occupy a room, by session ID. */
-    private final Map<String, Handover> handovers = new ConcurrentHashMap<>();
+    private final Map<String, Meetings> handovers = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
@@ -66,18 +57,31 @@ final class FocusFailover implements RoomRules, AutoCloseable {
 
     @Override
     public boolean holdForSuccessor(Occupant occupant) {
-        for (JitsiInstallation installation : installations.all()) {
-            if (installation.isFocus(occupant.jid()) && occupant.nick().equals(JitsiProtocolConstants.FOCUS_NICK)) {
-                return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS && hold(installation, occupant);
-            }
-        }
-        return false;
+        JitsiInstallation installation = installationOfFocus(occupant);
+        return installation != null && cluster.level() >= Cluster.LEVEL_READ_CONDITIONS && hold(installation, occupant);
+    }
+
+    @Override
+    public boolean awaitsSuccessor(Occupant occupant) {
+        return installationOfFocus(occupant) != null
+                && cluster.directory().bindings(occupant.jid().bare().toString()).stream()
+                        .noneMatch(each -> each.session().equals(occupant.session()));
+    }
+
+    /** Returns null unless the occupant is a focus. */
+    private @Nullable JitsiInstallation installationOfFocus(Occupant occupant) {
+        return occupant.nick().equals(JitsiProtocolConstants.FOCUS_NICK)
+                ? installations.all().stream()
+                        .filter(each -> each.isFocus(occupant.jid()))
+                        .findFirst()
+                        .orElse(null)
+                : null;
     }
 
     private boolean hold(JitsiInstallation installation, Occupant focus) {
-        Handover running = handovers.get(focus.session());
+        Meetings running = handovers.get(focus.session());
         if (running != null) {
-            return !running.hasTimedOut();
+            return !Handover.hasTimedOut(running.start, timers.now());
         }
         Binding newest = installation.focusSession(cluster.directory());
         boolean isReplaced = newest != null && !newest.session().equals(focus.session());
@@ -86,9 +90,9 @@ final class FocusFailover implements RoomRules, AutoCloseable {
         }
         // A focus that shuts down sends unavailable presence first. The room asks again when its session has ended.
         if (newest == null || isReplaced) {
-            Handover handover = new Handover(installation, focus.session());
-            if (handovers.putIfAbsent(focus.session(), handover) == null) {
-                timers.after(Duration.ZERO, handover::poll);
+            Meetings meetings = new Meetings(installation, focus.session());
+            if (handovers.putIfAbsent(focus.session(), meetings) == null) {
+                Handover.start(timers, meetings.start, MAX_REQUESTS_IN_FLIGHT, meetings);
             }
         }
         return true;
@@ -104,92 +108,65 @@ final class FocusFailover implements RoomRules, AutoCloseable {
         closed = true;
     }
 
-    /** Follows the rooms of one ended session until none is left. Its polls never overlap. */
-    private final class Handover {
+    /** The rooms that one ended session still occupies. */
+    private final class Meetings implements Handover.Subject<BareJid> {
         private final JitsiInstallation installation;
         private final String endedSession;
-        private final long startNanos = timers.nanos();
+        private final Instant start = timers.now();
 
-        /** The time of the last request for each room that the successor has not joined yet. */
-        private final Map<BareJid, Long> requestNanos = new HashMap<>();
-
-        private @Nullable String successorSession;
+        private @Nullable Binding successor;
         private long successorNanos;
-        private boolean hasWarned;
         private volatile boolean isReady;
 
-        Handover(JitsiInstallation installation, String endedSession) {
+        Meetings(JitsiInstallation installation, String endedSession) {
             this.installation = installation;
             this.endedSession = endedSession;
         }
 
-        boolean hasTimedOut() {
-            return hasPassed(TIMEOUT, startNanos);
+        @Override
+        public String description() {
+            return "rooms of " + installation.domain();
         }
 
-        private boolean hasPassed(Duration time, long sinceNanos) {
-            return timers.nanos() - sinceNanos >= time.toNanos();
-        }
-
-        void poll() {
-            List<BareJid> waiting = rooms.roomsOf(endedSession).stream()
-                    .filter(room -> !room.domain().equals(installation.breweries()))
-                    .toList();
-            if (closed || waiting.isEmpty()) {
-                handovers.remove(endedSession);
-                return;
-            }
-            Binding successor = readySuccessor();
-            if (successor != null && !isReady) {
-                LOG.info("asking the new focus of {} to take over {} rooms", installation.domain(), waiting.size());
-            }
-            isReady = successor != null;
-            if (hasTimedOut()) {
-                warnOnce(waiting.size());
-            } else if (successor != null && successor.node().equals(cluster.self()) && cluster.serving()) {
-                sendRequests(waiting, installation.focus().withResource(successor.resource()));
-            }
-            timers.after(POLL_INTERVAL, this::poll);
-        }
-
-        /** Returns the session of the new focus, or null until it knows the video bridges. */
-        private @Nullable Binding readySuccessor() {
+        /** Returns the session of the new focus once it knows the video bridges, if this node serves it. */
+        @Override
+        public @Nullable String successor() {
             Binding focus = installation.focusSession(cluster.directory());
             if (focus == null || rooms.occupant(installation.brewery(), focus.session()) == null) {
+                isReady = false;
                 return null;
             }
-            if (!focus.session().equals(successorSession)) {
-                successorSession = focus.session();
+            if (successor == null || !focus.session().equals(successor.session())) {
+                successor = focus;
                 successorNanos = timers.nanos();
-                requestNanos.clear();
             }
-            return hasPassed(STARTUP_DELAY, successorNanos) ? focus : null;
+            isReady = timers.nanos() - successorNanos >= STARTUP_DELAY.toNanos();
+            return isReady && focus.node().equals(cluster.self()) && cluster.serving() ? focus.session() : null;
+        }
+
+        @Override
+        public List<BareJid> waiting() {
+            return rooms.roomsOf(endedSession).stream()
+                    .filter(room -> !closed && !room.domain().equals(installation.breweries()))
+                    .toList();
         }
 
         /** Only the join shows that a request has succeeded, so the replies are ignored. A duplicate request has no effect. */
-        private void sendRequests(List<BareJid> waiting, Jid focus) {
-            requestNanos.keySet().retainAll(Set.copyOf(waiting));
-            List<BareJid> due = waiting.stream()
-                    .filter(room -> !requestNanos.containsKey(room) || hasPassed(RETRY_DELAY, requestNanos.get(room)))
-                    .sorted(Comparator.comparing(requestNanos::containsKey))
-                    .toList();
-            int inFlight = waiting.size() - due.size();
-            for (BareJid room : due.subList(0, Math.min(due.size(), MAX_REQUESTS_IN_FLIGHT - inFlight))) {
-                requestNanos.put(room, timers.nanos());
-                context.router().route(JicofoAddressProxy.serverRequest(installation, focus, room), null);
-            }
+        @Override
+        public void offer(BareJid room) {
+            Jid focus = installation
+                    .focus()
+                    .withResource(Objects.requireNonNull(successor).resource());
+            context.router().route(JicofoAddressProxy.serverRequest(installation, focus, room), null);
         }
 
-        private void warnOnce(int roomCount) {
-            if (!hasWarned) {
-                hasWarned = true;
-                LOG.warn(
-                        "no focus of {} has taken over {} rooms within {} s, so their participants must join again; check"
-                                + " the log of the standby Jicofo and \"xmpp jitsi status\"",
-                        installation.domain(),
-                        roomCount,
-                        TIMEOUT.toSeconds());
+        /** After the timeout, the rooms remove the occupants themselves. */
+        @Override
+        public boolean endRound(List<BareJid> waiting, boolean hasTimedOut) {
+            if (waiting.isEmpty()) {
+                handovers.remove(endedSession);
             }
+            return !waiting.isEmpty();
         }
     }
 }

@@ -133,6 +133,11 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
+    public boolean awaitsSuccessor(Occupant occupant) {
+        return serviceRules.stream().anyMatch(each -> each.awaitsSuccessor(occupant));
+    }
+
+    @Override
     public List<Stanza> beforeRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
         return all(each -> each.beforeRequest(room, sender, receiver, request));
     }

@@ -36,6 +36,7 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.server.Conference;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
+import org.trestle.xmpp.handover.Handover;
 import org.trestle.xmpp.stream.c2s.BindResult;
 
 /**
@@ -102,7 +103,7 @@ final class FocusFailoverTest {
         assertEquals("owner", Conference.item(Conference.present(next, ROOM + "/" + nick(alice)), "affiliation"));
         bob.expectPresence(Presence.Type.AVAILABLE, FOCUS);
 
-        pass(FocusFailover.TIMEOUT.toSeconds() + 3);
+        pass(Handover.TIMEOUT.toSeconds() + 3);
         assertEquals(List.of(), received(bob));
         assertEquals(List.of(), requestedRooms(next));
     }
@@ -143,11 +144,56 @@ final class FocusFailoverTest {
     @Test
     void requestsAreRetriedUntilTheDepartureIsAnnounced() throws Exception {
         Peer next = failOver();
-        pass(FocusFailover.TIMEOUT.toSeconds() - 8);
+        pass(Handover.TIMEOUT.toSeconds() - 8);
         assertEquals(Collections.nCopies(5, ROOM), requestedRooms(next));
         assertEquals(List.of(), received(bob));
         pass(10);
         bob.expectPresence(Presence.Type.UNAVAILABLE, FOCUS);
+    }
+
+    /** Jicofo keeps its meetings for 15 s after a disconnection, and then leaves them. */
+    @Test
+    void aReturningFocusDoesNotEndTheMeetingsThatItRemembers() throws Exception {
+        Peer next = failOver();
+        requestedRooms(next);
+        next.send(Presence.of(Presence.Type.AVAILABLE, null, FOCUS));
+        next.send(Presence.of(Presence.Type.UNAVAILABLE, null, FOCUS));
+        pass(5);
+        assertEquals(List.of(), received(bob));
+        assertEquals(List.of(ROOM), requestedRooms(next));
+    }
+
+    @Test
+    void aRequestGetsAnErrorUntilTheSuccessorHasJoined() throws Exception {
+        addStandby();
+        meet.focus.closeStream();
+        pass(1);
+        bob.send(ping("vacant")).expectError(Condition.RECIPIENT_UNAVAILABLE, FOCUS.toString());
+        Peer next = activateStandby();
+        bob.send(ping("starting")).expectError(Condition.RECIPIENT_UNAVAILABLE, FOCUS.toString());
+        join(next, ROOM, "focus");
+        received(next);
+        bob.send(ping("joined"));
+        next.expectIq(Iq.Type.GET, "joined");
+    }
+
+    @Test
+    void theSuccessorCanAnswerARequestThatWasInFlight() throws Exception {
+        failOver()
+                .send(ping("early")
+                        .withFrom(ROOM.withResource(nick(bob)))
+                        .result()
+                        .withFrom(null));
+        assertEquals(FOCUS, bob.expectIq(Iq.Type.RESULT, "early").from());
+    }
+
+    private static Iq ping(String id) {
+        return Iq.of(
+                Iq.Type.GET,
+                null,
+                FOCUS,
+                id,
+                Element.of("ping", "urn:xmpp:ping").build());
     }
 
     @Test

@@ -81,6 +81,14 @@ public interface RoomRules {
         return false;
     }
 
+    /**
+     * Returns whether an occupant's session has ended, and only a join may replace it. The next session usually has the same JID, but is
+     * a stranger to the room until then.
+     */
+    default boolean awaitsSuccessor(Occupant occupant) {
+        return false;
+    }
+
     /** Returns the affiliation that the user gets on joining, or null to keep the stored affiliation. */
     default @Nullable Affiliation affiliation(BareJid room, Jid user) {
         return null;

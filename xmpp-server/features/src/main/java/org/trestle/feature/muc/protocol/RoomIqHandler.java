@@ -175,6 +175,10 @@ final class RoomIqHandler {
     private void forward(Iq iq, FullJid to, ConnectedPeer sender) throws RoomException {
         LiveRoom live = store.at(to.bareJid());
         Occupant own = live.occupantOf(sender.sessionId());
+        if (own == null && !iq.isRequest()) {
+            // A request that was in flight when its recipient's session ended can reach the next session with that JID.
+            own = occupantWithJid(live, iq.from());
+        }
         boolean isDisco = iq.content().hasChild("query", RoomDiscovery.INFO)
                 || iq.content().hasChild("query", RoomDiscovery.ITEMS);
         RoomException.when(own == null && isDisco, Condition.BAD_REQUEST, "only occupants may query other occupants");
@@ -194,6 +198,10 @@ final class RoomIqHandler {
         }
         if (iq.isRequest()) {
             RoomException.ifPresent(store.rules(live).checkRequest(live.address(), own, iq));
+            RoomException.when(
+                    store.rules(live).awaitsSuccessor(receiver),
+                    Condition.RECIPIENT_UNAVAILABLE,
+                    "another instance is taking over from this occupant; try again");
         }
         if (OccupantVCardPepForwarder.isForAccount(iq) && receiver.jid().local() != null) {
             // Pass no source to the router. The account's reply is then routed back through the room, instead of being
@@ -213,14 +221,18 @@ final class RoomIqHandler {
         }
     }
 
+    private static @Nullable Occupant occupantWithJid(LiveRoom live, @Nullable Jid jid) {
+        return live.occupants().stream()
+                .filter(each -> each.jid().equals(jid))
+                .findFirst()
+                .orElse(null);
+    }
+
     /** Delivers the server's error for a forwarded request to the requester, in the name of the queried occupant. */
     void forwardBounce(Iq error, FullJid to) {
         LiveRoom live = store.at(to.bareJid());
         Occupant requester = live.byNickname(to.resource());
-        Occupant queried = live.occupants().stream()
-                .filter(each -> each.jid().equals(error.from()))
-                .findFirst()
-                .orElse(null);
+        Occupant queried = occupantWithJid(live, error.from());
         if (requester != null && queried != null) {
             Iq passed = conditionOnly(error)
                     .withFrom(live.occupantJid(queried.nick()))

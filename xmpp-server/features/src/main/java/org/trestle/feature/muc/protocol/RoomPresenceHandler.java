@@ -56,7 +56,7 @@ public final class RoomPresenceHandler {
 
     /**
      * Handles available presence from a joining user or an occupant. Returns null if the sender has been removed from
-     * the room but is still sending presence updates.
+     * the room, or was in it with an earlier session, but is still sending presence updates.
      *
      * @param number the sequence number of the presence, or 0 if it cannot be resent
      */
@@ -66,7 +66,7 @@ public final class RoomPresenceHandler {
         RoomLimits.presence(presence.payload());
         Element x = presence.child("x", MucElements.NAMESPACE);
         Occupant known = live.occupantOf(session);
-        if (known == null && x == null && live.hasExpelled(session)) {
+        if (known == null && x == null && (live.hasExpelled(session) || isSuccessor(live, presence, nick))) {
             return null;
         }
         RoomEventSourceStanza origin = RoomEventSourceStanza.of(presence, session, number);
@@ -92,6 +92,14 @@ public final class RoomPresenceHandler {
             store.publish(change, live, List.of(new PresenceChanged(nick, List.of(), Reason.NONE)), origin);
         }
         return change.build();
+    }
+
+    /** Returns whether a nickname belongs to an ended session of the sender's account, which the sender has yet to replace. */
+    private boolean isSuccessor(LiveRoom live, Presence presence, String nick) {
+        Occupant held = live.byNickname(nick);
+        return held != null
+                && held.jid().bare().equals(RoomStanzaDispatcher.from(presence).bare())
+                && store.rules(live).awaitsSuccessor(held);
     }
 
     private byte[] presenceContent(LiveRoom live, Presence presence) {
