@@ -47,6 +47,7 @@ final class ArchitectureTest {
             "endpoint..",
             "session",
             "session.binding",
+            "handover",
             "sm",
             "route.bus",
             "replication",

@@ -54,6 +54,7 @@ public final class TableCatalog {
                     Map.entry(".page-sessions", LIVE_STATE),
                     Map.entry("callbridges", CONFIGURATION),
                     Map.entry("callbridge-grants", CONFIGURATION),
+                    Map.entry("callbridge-handover", CONFIGURATION),
                     Map.entry("components", CONFIGURATION),
                     Map.entry("connector-leases", LIVE_STATE),
 

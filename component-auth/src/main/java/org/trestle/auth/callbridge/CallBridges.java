@@ -59,6 +59,11 @@ public interface CallBridges {
     /** Whether the call bridge of this name may manage accounts. */
     boolean isGranted(String name);
 
+    /** Sets whether a call bridge's calls are handed over to its next instance. Fails if it does not exist. */
+    CompletionStage<Void> setHandover(String name, boolean isEnabled);
+
+    boolean hasHandover(String name);
+
     /** Returns all call bridges, ordered by name. */
     List<CallBridge> list();
 

@@ -122,7 +122,8 @@ public final class GatewayStore {
                 Change.of()
                         .put(TABLE, key, encode(gateway), Change.ABSENT)
                         .delete(ReplicatedCallBridgeStore.TABLE, key, row.version())
-                        .delete(ReplicatedCallBridgeStore.GRANTS, key),
+                        .delete(ReplicatedCallBridgeStore.GRANTS, key)
+                        .delete(ReplicatedCallBridgeStore.HANDOVER, key),
                 gateway);
     }
 

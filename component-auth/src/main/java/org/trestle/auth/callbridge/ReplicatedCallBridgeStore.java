@@ -36,6 +36,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedCallBridgeStore.class);
     static final String TABLE = "callbridges";
     static final String GRANTS = "callbridge-grants";
+    static final String HANDOVER = "callbridge-handover";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int NAME_LIMIT = 63;
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]*[a-z0-9])?");
@@ -118,6 +119,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         Change change = Change.of()
                 .delete(TABLE, key, row.version())
                 .delete(GRANTS, key)
+                .delete(HANDOVER, key)
                 .build();
         return DeletedAccountTombstones.commitDeletion(tables, change, List.of(key))
                 .thenCompose(outcome -> outcome.applied()
@@ -130,13 +132,27 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
 
     @Override
     public CompletionStage<Void> grant(String name, boolean granted) {
+        return setFlag(GRANTS, name, granted);
+    }
+
+    @Override
+    public CompletionStage<Void> setHandover(String name, boolean isEnabled) {
+        return setFlag(HANDOVER, name, isEnabled);
+    }
+
+    @Override
+    public boolean hasHandover(String name) {
+        return tables.get(HANDOVER, name) != null && tables.get(TABLE, name) != null;
+    }
+
+    private CompletionStage<Void> setFlag(String table, String name, boolean isSet) {
         String key = name.toLowerCase(Locale.ROOT);
         if (tables.get(TABLE, key) == null) {
             return missing(name);
         }
         Change.Builder change = Change.of();
-        return tables.commit((granted ? change.put(GRANTS, key, FORMAT.write(out -> {})) : change.delete(GRANTS, key))
-                        .build())
+        return tables.commit(
+                        (isSet ? change.put(table, key, FORMAT.write(out -> {})) : change.delete(table, key)).build())
                 .thenApply(done -> null);
     }
 

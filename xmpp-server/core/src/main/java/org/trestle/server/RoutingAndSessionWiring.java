@@ -52,6 +52,8 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.handover.BridgeHandover;
+import org.trestle.xmpp.handover.GuestReadmitter;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
@@ -113,6 +115,7 @@ final class RoutingAndSessionWiring {
     private final GuestSessionCounter guestSessions;
     private final SessionMemoryBudgets memory;
     private final Router router;
+    private final BridgeHandover handover;
     private final EndpointContext context;
     private final FailoverCoordinator failover;
     private final SessionBindingBackend clientHost;
@@ -184,12 +187,18 @@ final class RoutingAndSessionWiring {
                 features::isInfrastructure,
                 features::groupOfGuest);
         memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, priorities, dependencies.registry());
+        handover = new BridgeHandover(cluster, leases, names::hasHandover, timers, dependencies.registry());
+        features.iqResponses(
+                GuestReadmitter.ID_PREFIX,
+                AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
+                handover.guests()::onResponse);
         router = new Router(
                 new RouterDependencies(
                         cluster,
                         domains,
                         endpoints,
                         delivery,
+                        handover,
                         dependencies.limits(),
                         priorities,
                         memory,
@@ -246,6 +255,7 @@ final class RoutingAndSessionWiring {
                 router.failover(),
                 router.broadcasts(),
                 features.rules(),
+                handover.joins(),
                 features::nonza,
                 features.requestCosts(),
                 streamManagers::create);
@@ -516,6 +526,7 @@ final class RoutingAndSessionWiring {
             // can still arrive for its sessions.
             failover.close();
         }
+        handover.close();
         features.close(nodeStopping);
         guests.close();
         guestSessions.close();

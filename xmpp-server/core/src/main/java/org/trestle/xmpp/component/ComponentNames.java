@@ -50,6 +50,12 @@ public record ComponentNames(CallBridges callBridges, LocalDomains domains) {
         return name != null && callBridges.find(name) != null;
     }
 
+    /** Returns whether this is the domain of a call bridge whose calls are handed over to its next instance. */
+    public boolean hasHandover(String domain) {
+        String name = name(domain);
+        return name != null && callBridges.hasHandover(name);
+    }
+
     /** Returns the component domains that are connected to any node, in a stable order. */
     public List<String> connected(ClusterSessionDirectory directory) {
         List<String> connected = new ArrayList<>();

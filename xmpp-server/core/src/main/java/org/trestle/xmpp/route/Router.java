@@ -173,6 +173,7 @@ public final class Router implements StanzaRouter {
         carbons = new CarbonRouting(directory, hooks, delivery);
         presenceTracker.setUnavailableSender(this::sendUnavailable);
         components = new ComponentRouter(dependencies, link, delivery, bounces, meters);
+        dependencies.handover().setRouting(new HandoverRouting(hooks, delivery, components, presenceTracker));
         returnedStanzas = new ReturnedStanzaHandler(
                 directory,
                 domains,

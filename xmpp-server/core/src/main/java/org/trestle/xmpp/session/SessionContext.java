@@ -14,6 +14,7 @@ public record SessionContext(
         FailoverRouting failover,
         PresenceBroadcasts broadcasts,
         PresenceRules rules,
+        DirectedPresenceRecorder recorder,
         NonzaHandler nonzas,
         RequestCostLimiter requestCosts,
         Function<ClientSession, StreamManagementOperations> streamManagers) {}

@@ -89,7 +89,8 @@ public final class SessionPresence {
                 || !session.sessionContext().broadcasts().isComponent(to)) {
             return null;
         }
-        return published.addComponent(to);
+        CompletionStage<?> listed = published.addComponent(to);
+        return listed == null ? session.sessionContext().recorder().prepare(session, to) : listed;
     }
 
     /** Returns whether a component address has directed presence that the session's directory entry does not show. */
@@ -144,6 +145,11 @@ public final class SessionPresence {
 
     /** Handles directed presence (RFC 6121 4.6). */
     private void sendDirected(Presence sent, Jid to) {
+        StanzaError notRecorded = session.sessionContext().recorder().record(session, sent, this::admitsGrowth);
+        if (notRecorded != null) {
+            bounce(sent, notRecorded);
+            return;
+        }
         if (sent.type() == Presence.Type.UNAVAILABLE) {
             directed.remove(to);
             session.replicateState();
@@ -231,6 +237,8 @@ public final class SessionPresence {
     long footprint() {
         return (last == null ? 0 : last.footprint())
                 + directedBytes()
+                + DirectedPresenceRecorder.BYTES_PER_CHAR
+                        * session.get(DirectedPresenceRecorder.STATE).length()
                 + session.get(WITHDRAWN).length();
     }
 

@@ -39,6 +39,7 @@ public final class UserGrantCommands {
                     "of-account.ldap-entry",
                     "of-account.uploads",
                     "of-account.guest-bridge",
+                    "of-account.guest-request",
                     ".page-sessions")
             .build();
 

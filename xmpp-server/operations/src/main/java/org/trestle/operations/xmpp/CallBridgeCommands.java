@@ -37,6 +37,7 @@ public final class CallBridgeCommands implements Subsystem {
             @Nullable String secret,
             @Nullable String fingerprint,
             boolean granted,
+            boolean hasHandover,
             List<String> nodes) {}
 
     private static final OutputFields<CallBridgeView> FIELDS = OutputFields.<CallBridgeView>of()
@@ -45,6 +46,7 @@ public final class CallBridgeCommands implements Subsystem {
             .optional("Secret", "secret", OutputSchema.TEXT, CallBridgeView::secret)
             .optional("Fingerprint", "fingerprint", OutputSchema.TEXT, CallBridgeView::fingerprint)
             .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
+            .optional("Handover", "handover", OutputSchema.FLAG, view -> view.hasHandover() ? true : null)
             .optional(
                     "Connected to",
                     "connectedTo",
@@ -111,6 +113,11 @@ public final class CallBridgeCommands implements Subsystem {
                         "<name>",
                         "revokes a call bridge's permission to manage users",
                         CallBridgeCommands::withdraw),
+                CommandDefinition.transaction(
+                        "xmpp callbridge handover",
+                        "<name> <on|off>",
+                        "sets whether a call bridge's calls continue on the standby that takes over",
+                        CallBridgeCommands::handover),
                 CommandDefinition.readOnly(
                         "xmpp callbridge list",
                         "[--show-secrets]",
@@ -172,6 +179,25 @@ public final class CallBridgeCommands implements Subsystem {
         return Confirmation.of("callbridge " + request.argument(0) + " may no longer manage users");
     }
 
+    private Confirmation handover(ConsoleRequest request) throws ConsoleException {
+        boolean isEnabled = switch (request.argument(1)) {
+            case "on" -> true;
+            case "off" -> false;
+            default -> throw new ConsoleException("the handover must be on or off; nothing was changed");
+        };
+        if (isEnabled && cluster.level() < Cluster.LEVEL_FENCED_DELIVERY) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "the handover needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+        }
+        Await.appliedEverywhere(cluster, callBridges.setHandover(request.argument(0), isEnabled));
+        return Confirmation.of(
+                isEnabled
+                        ? "participants who join callbridge " + request.argument(0)
+                                + " from now on are handed over, if its instances use connectors"
+                        : "the calls of callbridge " + request.argument(0) + " end with its active instance");
+    }
+
     private List<CallBridgeView> list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return callBridges.list().stream()
@@ -186,6 +212,7 @@ public final class CallBridgeCommands implements Subsystem {
                 secret ? bridge.secret().reveal() : null,
                 fingerprint ? bridge.fingerprint() : null,
                 callBridges.isGranted(bridge.name()),
+                callBridges.hasHandover(bridge.name()),
                 nodes(bridge.name() + "." + settings.domain()));
     }
 

@@ -29,7 +29,7 @@ public final class XmppSections {
 
     private record Domain(HostedDomain hosted, boolean anonymous) {}
 
-    private record Bridge(CallBridge bridge, boolean managesUsers) {}
+    private record Bridge(CallBridge bridge, boolean managesUsers, boolean hasHandover) {}
 
     private XmppSections() {}
 
@@ -103,16 +103,18 @@ public final class XmppSections {
 
     private static SettingsSection<?> callBridges() {
         return SettingsSection.named("call-bridges", SettingType.COMPONENT_NAME, XmppSections::bridgesOf)
-                .storedIn("callbridges", "callbridge-grants")
+                .storedIn("callbridges", "callbridge-grants", "callbridge-handover")
                 .field(
                         "secret",
                         SettingType.COMPONENT_SECRET,
                         each -> each.bridge().secret().reveal())
                 .field("manages-users", FLAG, Bridge::managesUsers)
+                .field("handover", FLAG, Bridge::hasHandover)
                 .check(bridge -> DomainArguments.checkComponent(bridge, "components"))
                 .add("xmpp callbridge add-secret <>")
                 .change("xmpp callbridge set-secret <>")
                 .toggle("manages-users", "xmpp callbridge grant <>", "xmpp callbridge withdraw <>")
+                .toggle("handover", "xmpp callbridge handover <> on", "xmpp callbridge handover <> off")
                 .remove("xmpp callbridge del <>");
     }
 
@@ -120,7 +122,7 @@ public final class XmppSections {
         CallBridges bridges = node.callBridges();
         return View.of(
                 bridges.list().stream()
-                        .map(each -> new Bridge(each, bridges.isGranted(each.name())))
+                        .map(each -> new Bridge(each, bridges.isGranted(each.name()), bridges.hasHandover(each.name())))
                         .toList(),
                 each -> each.bridge().name());
     }

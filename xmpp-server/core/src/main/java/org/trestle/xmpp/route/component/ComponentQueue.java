@@ -12,6 +12,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.component.ComponentTransfers.Transfer;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
@@ -36,7 +37,8 @@ final class ComponentQueue {
             ComponentConnectionSelector connections,
             ComponentTransfers transfers,
             SessionMemoryBudgets memory,
-            StanzaBouncer bounces) {}
+            StanzaBouncer bounces,
+            BridgeHandover handover) {}
 
     private static final class Entry {
         /** The stanza with its sender's sequence number, if it has one. */
@@ -145,6 +147,9 @@ final class ComponentQueue {
         if (next.willBeResent()) {
             release(unsent.remove());
             return true;
+        }
+        if (services.handover.delays(domain, next.envelope.stanza())) {
+            return false;
         }
         for (ComponentConnectionEntry connection : services.connections.of(domain)) {
             if (!isTransferTo(connection) && awaitsReceipts()) {

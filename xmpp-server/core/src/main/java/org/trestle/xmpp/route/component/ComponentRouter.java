@@ -67,7 +67,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         receipts = new ComponentDeliveryAckSender(link, parts.timers());
         connections = new ComponentConnectionSelector(cluster, parts.delivery().leases(), parts.endpoints(), meters);
         transfers = new ComponentTransfers(cluster, link, delivery);
-        services = new ComponentQueue.Services(connections, transfers, parts.memory(), bounces);
+        services = new ComponentQueue.Services(connections, transfers, parts.memory(), bounces, parts.handover());
         subscriptions = List.of(
                 cluster.directory().listen(this),
                 cluster.onServing(this::onServingChanged),
@@ -115,7 +115,8 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
                 .reduce(CompletableFuture.completedFuture(0L), (one, other) -> one.thenCombine(other, Long::sum));
     }
 
-    private void advanceQueues() {
+    /** Sends the stanzas that need not wait any longer. */
+    public void advanceQueues() {
         // A queue may return a stanza to another component, which adds a queue to the map.
         queues.forEach((loop, byDomain) ->
                 execute(loop, () -> List.copyOf(byDomain.values()).forEach(ComponentQueue::advance)));

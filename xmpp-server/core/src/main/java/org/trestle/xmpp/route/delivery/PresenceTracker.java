@@ -30,6 +30,8 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.handover.BridgeHandover;
+import org.trestle.xmpp.handover.BridgeInstances;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
@@ -93,6 +95,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final ComponentDepartures departures = new ComponentDepartures();
     private final AwaitedConnectors awaited = new AwaitedConnectors();
     private final ConnectorLeases leases;
+    private final BridgeHandover handover;
     private final BooleanSupplier serving;
     private final ResourceBudget budget;
     private final ComponentDepartureAnnouncer announcer;
@@ -129,6 +132,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         this.router = router;
         this.isRemote = isRemote;
         this.leases = dependencies.delivery().leases();
+        this.handover = dependencies.handover();
         this.serving = dependencies.cluster()::serving;
         this.self = dependencies.cluster()::self;
         this.directory = dependencies.cluster().directory();
@@ -178,6 +182,29 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 from, domains.test(from.domain()) ? PresenceSenderIdentity.sessionOf(envelope.session()) : "");
     }
 
+    /** A session tracks a bridge's presence by instance, so that a handover can tell which of it the successor has not renewed. */
+    private PresenceSenderIdentity senderOf(Jid from, Envelope envelope, Endpoint recipient) {
+        if (!(recipient instanceof ClientSession) || domains.test(from.domain())) {
+            return senderOf(from, envelope);
+        }
+        boolean isOwnDeparture = BridgeInstances.isInstance(envelope.session())
+                || (envelope.session().isEmpty() && envelope.source() == null && envelope.hops() == 0);
+        return new PresenceSenderIdentity(
+                from, isOwnDeparture ? envelope.session() : handover.instances().sender(from.domain()));
+    }
+
+    /** Forgets the presence that other instances of a bridge have sent from an address, because a newer one replaces it. */
+    private void forgetOtherInstances(PresenceSenderIdentity from, Endpoint recipient) {
+        if (recipient instanceof ClientSession session
+                && !domains.test(from.jid().domain())) {
+            List<String> known = handover.instances().known(from.jid().domain());
+            session.lifecycle()
+                    .whenRestored(() -> known.stream()
+                            .filter(each -> !each.equals(from.session()))
+                            .forEach(each -> forget(new PresenceSenderIdentity(from.jid(), each), session)));
+        }
+    }
+
     private boolean isDerived(PresenceSenderIdentity from, Endpoint recipient) {
         Binding sender = binding(from.jid());
         return sender != null
@@ -215,7 +242,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (from == null || to == null || from.equals(endpoint.address())) {
             return false;
         }
-        PresenceSenderIdentity sender = senderOf(from, envelope);
+        PresenceSenderIdentity sender = senderOf(from, envelope, endpoint);
         boolean needsEntry = (envelope.priority() == Priority.ANONYMOUS && !ledger.hasFewEntries(sender))
                 || (endpoint instanceof ClientSession session
                         && !isFromRemoteUser(from, envelope)
@@ -262,7 +289,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     boolean isTracked(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        return from != null && to != null && ledger.contains(senderOf(from, envelope), watcher(endpoint, to));
+        return from != null && to != null && ledger.contains(senderOf(from, envelope, endpoint), watcher(endpoint, to));
     }
 
     /** Records that an endpoint has received available presence. Runs on the endpoint's event loop. */
@@ -270,7 +297,8 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         Jid from = presence.from();
         Jid to = presence.to();
         if (from != null && to != null && !from.equals(endpoint.address()) && !isFromRemoteUser(from, envelope)) {
-            PresenceSenderIdentity sender = senderOf(from, envelope);
+            PresenceSenderIdentity sender = senderOf(from, envelope, endpoint);
+            forgetOtherInstances(sender, endpoint);
             if (isComponent(endpoint.audience())
                     && departures.onAvailable(sender, to)
                     && !sender.session().isEmpty()
@@ -311,7 +339,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (ComponentDepartures.isDeparture(envelope)) {
             return departures.onDeparture(from, to, endpoint.id());
         }
-        PresenceSenderIdentity sender = senderOf(from, envelope);
+        PresenceSenderIdentity sender = senderOf(from, envelope, endpoint);
         boolean wasTracked = untrack(sender, to, endpoint);
         boolean isNeeded = exists(sender)
                 || isFromRemoteUser(from, envelope)
@@ -323,7 +351,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (isNeeded && isComponent(endpoint.audience()) && !sender.session().isEmpty()) {
             departures.onUnavailable(from, to, endpoint.id());
         }
-        if (wasTracked && !isNeeded) {
+        if (isNeeded) {
+            forgetOtherInstances(sender, endpoint);
+        } else if (wasTracked) {
             probeSuccessor(from, watcher(endpoint, to).to());
         }
         return isNeeded;
@@ -373,11 +403,17 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         return wasTracked;
     }
 
+    /** Called on a session's event loop for each routed presence that it has accepted. */
+    void onDelivered(Presence routed, Envelope envelope, ClientSession session) {
+        correctIfOvertaken(routed, envelope, session);
+        session.lifecycle().whenRestored(() -> handover.joins().onReceived(session, routed));
+    }
+
     /**
      * Sends a session the current presence of a sender after a routed one that a later broadcast may have overtaken. Presence that a live
      * session has directed at the recipient stays in effect. Runs on the session's event loop.
      */
-    void correctIfOvertaken(Presence routed, Envelope envelope, ClientSession session) {
+    private void correctIfOvertaken(Presence routed, Envelope envelope, ClientSession session) {
         boolean isAvailable = routed.type() == Presence.Type.AVAILABLE;
         if (!(routed.from() instanceof FullJid from) || from.equals(session.address()) || !isAvailability(routed)) {
             return;
@@ -477,6 +513,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
 
     /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
+        handover.joins().restore(session);
         for (PresenceSender each : known) {
             trackDelivered(
                     new PresenceSenderIdentity(Jid.of(each.jid()), each.session()),
@@ -524,6 +561,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     }
 
     private boolean exists(PresenceSenderIdentity from) {
+        if (BridgeInstances.isInstance(from.session())) {
+            return handover.isValid(from.jid().domain(), from.session());
+        }
         if (!domains.test(from.jid().domain())) {
             return isConnectedOrLeased(from.jid().domain())
                     || awaited.contains(from.jid().domain());
@@ -583,6 +623,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public void onEndpointRemoved(Endpoint endpoint) {
         if (!isComponent(endpoint.audience())) {
             ledger.removeAudience(endpoint.audience());
+        }
+        if (endpoint instanceof ClientSession session) {
+            handover.joins().remove(session);
         }
     }
 
@@ -675,8 +718,14 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             ledger.remove(from, new DeliveredPresenceIndex.Watcher(audience(to.domain()), to));
             announcer.announce(from, to, false);
         });
+        withdrawPresence(
+                domain, instance -> !BridgeInstances.isInstance(instance) || !handover.isValid(domain, instance));
+    }
+
+    /** Sends the departures for the presence from the matching instances of a component. */
+    public void withdrawPresence(String domain, Predicate<String> instances) {
         for (PresenceSenderIdentity from : new ArrayList<>(ledger.senders())) {
-            if (from.jid().domain().equals(domain)) {
+            if (from.jid().domain().equals(domain) && instances.test(from.session())) {
                 onSenderEnded(from, false, session -> false);
             }
         }

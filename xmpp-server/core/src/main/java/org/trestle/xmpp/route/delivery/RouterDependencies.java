@@ -6,6 +6,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -16,6 +17,7 @@ public record RouterDependencies(
         LocalDomains domains,
         Endpoints endpoints,
         DeliveryServices delivery,
+        BridgeHandover handover,
         SessionLimits limits,
         JidPriorityClassifier priorities,
         SessionMemoryBudgets memory,

@@ -315,7 +315,7 @@ public final class StanzaDispatcher {
                     presenceTracker.onAvailable(presence, envelope, endpoint);
                 }
                 if (presence != null && endpoint instanceof ClientSession session) {
-                    presenceTracker.correctIfOvertaken(presence, envelope, session);
+                    presenceTracker.onDelivered(presence, envelope, session);
                 } else if (presence != null) {
                     presenceTracker.correctForComponent(presence, envelope);
                 }

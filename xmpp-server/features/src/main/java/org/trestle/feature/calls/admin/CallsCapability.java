@@ -27,6 +27,7 @@ import org.trestle.feature.calls.quality.CallQualityFeature;
 import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.runtime.ports.NodeListQuery;
+import org.trestle.xmpp.handover.AdmissionRequestStore;
 import org.trestle.xmpp.policy.DrainingSites;
 
 /** Registers spaces, the calls in them and the join page with the node. */
@@ -45,6 +46,7 @@ public final class CallsCapability {
             .table("guest-policy", CONFIGURATION)
             .table("join-page-images", CONFIGURATION)
             .table("of-account.guest-admission", LIVE_STATE)
+            .table(AdmissionRequestStore.TABLE, LIVE_STATE)
             .table("of-account.newest-space", LIVE_STATE)
             .table("space-hosts", LIVE_STATE)
             .table("calls", LIVE_STATE)
@@ -55,6 +57,10 @@ public final class CallsCapability {
                             "all spaces and access methods get new links and passcodes, which their guests need; running calls continue",
                             "spaces")
                     .replacedBy(SpaceAccess::replaceAll))
+            .secret(StoredSecret.of(
+                    "bridge-passcodes",
+                    "change the passcodes of the calls on the bridges that have a handover",
+                    AdmissionRequestStore.TABLE))
             .access(SpaceAccess::grantsOf, "spaces", "of-account.guest-admission")
             .metric("calls.bridges", "Connected call bridges that host spaces, in the whole cluster.")
             .metric("calls.live", "Live calls in spaces, in the whole cluster.")

@@ -36,6 +36,7 @@ import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.protocol.jid.DomainJid;
 
 /**
  * Serves {@code /api/join}, which admits a guest to a space, or to a call on a third-party bridge, and creates a guest
@@ -201,6 +202,7 @@ public final class JoinRoute implements JsonRoute {
         if (!limits.admitsRequest(JOIN, request.peer())) {
             return HttpRoute.now(rateLimited(request, number));
         }
+        long askedAtIndex = admission.appliedIndex();
         // If the call ID belongs to a space that has refused the guest, still query the call bridges, exactly as for an
         // unknown call ID. The guest then cannot learn from the response or its timing that the space exists.
         CompletionStage<List<CallLookupResponse>> lookedUp =
@@ -219,7 +221,8 @@ public final class JoinRoute implements JsonRoute {
                         call.call(),
                         call.text(),
                         null,
-                        () -> admission.recordBridgeGuest(guest, call.call()));
+                        () -> admission.recordBridgeGuest(
+                                guest, call.call(), lookup.element(DomainJid.of(call.bridge())), askedAtIndex));
             }
             boolean mayBeGuess = admission.hasSpaces() || !admission.policy().allowsIdEntry();
             JoinRejection refusal = answers.isEmpty() && mayBeGuess ? JoinRejection.CALL : JoinRejection.of(answers);

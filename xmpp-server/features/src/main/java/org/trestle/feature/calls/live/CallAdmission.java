@@ -24,6 +24,9 @@ import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.RandomIds;
 import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.handover.AdmissionRequestStore;
 import org.trestle.xmpp.policy.BridgeGuestStore;
 
 /**
@@ -211,9 +214,23 @@ public final class CallAdmission {
         return new GuestAdmissionStore(cluster.tables()).add(guest, new GuestAdmissionStore.Origin(space.id(), grant));
     }
 
-    /** Records the call on a third-party bridge for which a guest account was created. */
-    public CompletionStage<?> recordBridgeGuest(String guest, String call) {
-        return new BridgeGuestStore(cluster).add(guest, call);
+    /** Returns the log index that this node has applied. */
+    public long appliedIndex() {
+        return cluster.directory().appliedIndex();
+    }
+
+    /**
+     * Records the call on a third-party bridge for which a guest account was created, and the request that a handover must repeat.
+     *
+     * @param askedAtIndex the {@link #appliedIndex} before the bridge got the request
+     */
+    public CompletionStage<?> recordBridgeGuest(String guest, String call, Element request, long askedAtIndex) {
+        String bridge = Jid.of(call).domain();
+        CompletionStage<?> recorded = new BridgeGuestStore(cluster).add(guest, call);
+        return callBridges.hasHandover(bridge.substring(0, bridge.indexOf('.')))
+                ? recorded.thenCompose(
+                        done -> new AdmissionRequestStore(cluster).add(guest, bridge, request, askedAtIndex))
+                : recorded;
     }
 
     /** Returns whether a newcomer to the space would have to wait for a moderator. */
