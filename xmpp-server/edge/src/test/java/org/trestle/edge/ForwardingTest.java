@@ -140,6 +140,24 @@ final class ForwardingTest {
         assertEquals(2, node.report().tunnelRefusals().get(0).count());
     }
 
+    /** The node reads nothing until its own output has run into the client's closed socket. */
+    @Test
+    void theLastBytesOfAClientThatHasLeftReachASlowNode() throws Exception {
+        TestEdge edge = edge("");
+        MockNode node = node(edge, "a", "a");
+        Pair pair = pair(edge, node);
+        byte[] batch = new byte[300_000];
+        pair.client().setSoLinger(true, 60);
+        pair.client().getOutputStream().write(batch);
+        pair.client().close();
+        pair.node().getOutputStream().write(new byte[16 << 20]);
+        assertEquals(batch.length, pair.node().getInputStream().readAllBytes().length);
+        pair.node().close();
+        TestEdge.eventually(
+                "the edge has no connections",
+                () -> Long.valueOf(0).equals(node.report().counters().get("open")));
+    }
+
     @Test
     void aHalfClosedClientStillGetsItsAnswer() throws Exception {
         TestEdge edge = edge("");

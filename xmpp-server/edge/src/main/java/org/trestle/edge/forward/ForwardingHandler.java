@@ -15,8 +15,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.net.WriteFailures;
 
 /**
  * Copies the input of one socket (the source) to another (the target). Each forwarded client has two instances, one per
@@ -27,11 +29,11 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
     /** The maximum size of a read, which is that of the largest TLS record without its overhead. */
     static final int BUFFER_BYTES = 16 * 1024;
 
-    /**
-     * How long a forwarded connection may stay half-closed. After the client's or the node's socket has ended, both are
-     * reset when this time has passed.
-     */
-    static final Duration HALF_CLOSED_TIMEOUT = Duration.ofSeconds(10);
+    /** How long a client may keep its socket open after the node's has ended. Both are then reset. */
+    private static final Duration CLIENT_CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+    /** The same for a node, which closes as soon as it has read the client's last bytes. Backpressure can delay that. */
+    private static final Duration NODE_CLOSE_TIMEOUT = Duration.ofMinutes(5);
 
     private static final Logger log = LoggerFactory.getLogger(ForwardingHandler.class);
 
@@ -45,9 +47,22 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
     private final SocketChannel source;
     private final SocketChannel target;
     private final QueuedDataBudget budget;
-    private boolean ending;
+    private final boolean toNode;
 
-    private ForwardingHandler(SocketChannel source, SocketChannel target, QueuedDataBudget budget) {
+    /** Counts the directions of this connection whose end has not been forwarded. */
+    private final AtomicInteger openDirections;
+
+    private boolean ending;
+    private boolean inputEnded;
+
+    private ForwardingHandler(
+            SocketChannel source,
+            SocketChannel target,
+            QueuedDataBudget budget,
+            boolean toNode,
+            AtomicInteger openDirections) {
+        this.toNode = toNode;
+        this.openDirections = openDirections;
         this.source = source;
         this.target = target;
         this.budget = budget;
@@ -58,20 +73,21 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
      * loop. {@code received} holds the bytes already read from the client, which are sent first.
      */
     static void connect(SocketChannel client, SocketChannel node, ByteBuf received, QueuedDataBudget budget) {
-        install(node, client, budget);
-        ForwardingHandler fromClient = install(client, node, budget);
+        WriteFailures.keepReading(client);
+        AtomicInteger openDirections = new AtomicInteger(2);
+        new ForwardingHandler(node, client, budget, false, openDirections).install();
+        ForwardingHandler fromClient = new ForwardingHandler(client, node, budget, true, openDirections);
+        fromClient.install();
         fromClient.forward(received);
         if (client.isInputShutdown()) {
             fromClient.inputEnded();
         }
     }
 
-    private static ForwardingHandler install(SocketChannel source, SocketChannel target, QueuedDataBudget budget) {
-        ForwardingHandler handler = new ForwardingHandler(source, target, budget);
-        source.pipeline().addLast(handler);
+    private void install() {
+        source.pipeline().addLast(this);
         source.config().setWriteBufferWaterMark(NEVER_UNWRITABLE).setAllowHalfClosure(true);
-        handler.resume();
-        return handler;
+        resume();
     }
 
     /** Closes a socket with a TCP reset, which also frees its kernel buffers. */
@@ -87,13 +103,17 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
         forward(bytes);
     }
 
+    private boolean canWrite() {
+        return target.isActive() && !WriteFailures.isOnlyReading(target);
+    }
+
     private void forward(Object bytes) {
-        if (!target.isActive()) {
+        if (!canWrite()) {
             ReferenceCountUtil.release(bytes);
             return;
         }
         target.writeAndFlush(bytes, target.voidPromise());
-        if (target.isActive() && target.bytesBeforeUnwritable() < NEVER_UNWRITABLE.high()) {
+        if (canWrite() && target.bytesBeforeUnwritable() < NEVER_UNWRITABLE.high()) {
             pause();
         }
     }
@@ -137,38 +157,47 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
     }
 
     private void inputEnded() {
-        afterQueuedData(() -> target.shutdownOutput().addListener(done -> {
-            if (!done.isSuccess() || source.isOutputShutdown()) {
-                source.close();
-                target.close();
-            }
-        }));
+        if (!inputEnded) {
+            inputEnded = true;
+            afterQueuedData(() -> target.shutdownOutput().addListener(done -> {
+                if (openDirections.decrementAndGet() == 0) {
+                    source.close();
+                    target.close();
+                }
+            }));
+        }
     }
 
+    /** The node's socket stays open, because its next output would reset a closed one, and discard the client's last bytes. */
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        afterQueuedData(target::close);
+        if (toNode) {
+            inputEnded();
+        } else {
+            afterQueuedData(target::close);
+        }
     }
 
-    /**
-     * Runs {@code action} once the target socket has accepted all queued data. Both sockets are reset if the target is
-     * still open after {@link #HALF_CLOSED_TIMEOUT}.
-     */
+    /** Runs {@code action} once the target socket has accepted all queued data or has failed, and starts the timeout for its close. */
     private void afterQueuedData(Runnable action) {
         if (!target.isActive()) {
+            action.run();
             return;
         }
         target.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> action.run());
         if (!ending && target.isActive()) {
             ending = true;
-            Future<?> timeout =
-                    target.eventLoop().schedule(this::abort, HALF_CLOSED_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            Duration limit = toNode ? NODE_CLOSE_TIMEOUT : CLIENT_CLOSE_TIMEOUT;
+            Future<?> timeout = target.eventLoop().schedule(this::abort, limit.toMillis(), TimeUnit.MILLISECONDS);
             target.closeFuture().addListener(closed -> timeout.cancel(false));
         }
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (WriteFailures.isExpected(source, cause)) {
+            return;
+        }
         if (!(cause instanceof IOException || cause instanceof UncheckedIOException)) {
             log.error("closing a forwarded connection: internal error", cause);
         }
