@@ -233,6 +233,9 @@ final class StreamDrainer {
             if (!(endpoint instanceof ClientSession session) || session.isHalfClosed() || session.isRestoring()) {
                 continue;
             }
+            if (session.hasFinalInput()) {
+                continue;
+            }
             boolean keep = session.isResumable() && handover.isPossible();
             if (!keep && (redirector == null || !mayRedirect(session, redirector))) {
                 continue;
@@ -303,7 +306,9 @@ final class StreamDrainer {
             LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
             return true;
         }
-        return !handover.isInProgress() && (left == 0 || !handover.isPossible() || handover.isRefusedByAll());
+        return endpoints.all().stream().noneMatch(Endpoint::hasFinalInput)
+                && !handover.isInProgress()
+                && (left == 0 || !handover.isPossible() || handover.isRefusedByAll());
     }
 
     private int count(Predicate<ClientSession> filter) {

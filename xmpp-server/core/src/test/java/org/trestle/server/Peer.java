@@ -33,6 +33,7 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.stream.BufferUsageListener;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
+import org.trestle.xmpp.stream.InputState;
 import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamListener;
@@ -69,6 +70,8 @@ public final class Peer extends PeerInbox {
 
     /** Whether the peer's socket keeps accepting some output. */
     volatile boolean readsSlowly;
+
+    volatile InputState inputState = InputState.CURRENT;
 
     public volatile boolean usesConnector;
 
@@ -474,6 +477,11 @@ public final class Peer extends PeerInbox {
         @Override
         public boolean hasAcceptedOutputWithin(Duration period) {
             return readsSlowly;
+        }
+
+        @Override
+        public InputState inputState() {
+            return inputState;
         }
 
         @Override

@@ -4,22 +4,29 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.stream.InputState;
+import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
-/** Bob is paused, so the server does not see his acknowledgements, although he reads all his stanzas. */
+/** Bob is paused. If his input exceeds the memory for reading ahead, the server does not see his acknowledgements, although he reads all his stanzas. */
 final class SlowedSenderTest extends ReplicatedClusterFixture {
     private static final int LARGE_STANZAS = 200;
+    private static final String BODY = "x".repeat(2 * StreamManagementLimits.DEFAULT.bytes() / LARGE_STANZAS);
 
     private String pauseBob() throws Exception {
         String id = enabled(bob);
         bob.readsSlowly = true;
+        bob.inputState = InputState.UNREAD;
         bob.loop
                 .submit(() -> bob.endpoint().pauseReadingUntil(new CompletableFuture<>()))
                 .get();
@@ -33,10 +40,10 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
     }
 
     private void deliverRoomMessages(int count) throws Exception {
-        String body = "x".repeat(2 * StreamManagementLimits.DEFAULT.bytes() / LARGE_STANZAS);
+
         for (int i = 0; i < count; i++) {
-            alice.message(Message.Type.GROUPCHAT, bob.jid.toString(), body);
-            bob.expectMessage(body);
+            alice.message(Message.Type.GROUPCHAT, bob.jid.toString(), BODY);
+            bob.expectMessage(BODY);
         }
     }
 
@@ -86,5 +93,35 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
         loseNode(1);
 
         resumed(bob, 2, id, 0, 0).expectMessage("only copy");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void nothingIsPresumedWhileAcknowledgementsAreReadAhead(int node) throws Exception {
+        String id = pauseBob();
+        bob.inputState = InputState.READ_AHEAD;
+        deliverRoomMessages(LARGE_STANZAS * 2 / 5);
+        assertTrue(
+                bob.loop.submit(() -> bob.management().needsAcknowledgement()).get());
+        bob.breakConnection();
+        Peer fresh = resumed(bob, node, id, 0, 0);
+        for (int i = 0; i < LARGE_STANZAS * 2 / 5; i++) {
+            fresh.expectMessage(BODY);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aNewLoginWaitsForTheLastStanzasOfItsPredecessor(int node) throws Exception {
+        bob.inputState = InputState.CLOSED;
+        CompletableFuture<BindResult> login = new Peer(cluster.loop(), bob.jid.bare()).login(cluster.node(node), "b");
+        cluster.settle();
+        bob.chat(alice.jid, "last");
+        alice.expectMessage("last");
+        assertFalse(login.isDone());
+        bob.closeStream();
+        cluster.settle();
+        cluster.timers.advance(Duration.ofMillis(200));
+        assertInstanceOf(BindResult.Bound.class, login.get(1, TimeUnit.MINUTES));
     }
 }

@@ -218,4 +218,20 @@ final class FederationStreamTest {
             await(a.settings.setLimit(FederationLimit.RATE_KIB, FederationLimit.RATE_KIB.defaultValue()));
         }
     }
+
+    @Test
+    void theStanzasOfASlowedServerOutlastItsConnection() throws Exception {
+        await(a.settings.setLimit(FederationLimit.RATE_KIB, 16));
+        try (Wire recipient = a.client(1, "left")) {
+            try (Wire peer = authenticated(0, "leaving.test", "")) {
+                peer.send(message("x@leaving.test", "left@a.test/r", "x".repeat(23_000))
+                        + message("x@leaving.test", "left@a.test/r", "more").repeat(20)
+                        + message("x@leaving.test", "left@a.test/r", "last"));
+                recipient.until("x</body>");
+            }
+            recipient.until("last</body>");
+        } finally {
+            await(a.settings.setLimit(FederationLimit.RATE_KIB, FederationLimit.RATE_KIB.defaultValue()));
+        }
+    }
 }

@@ -33,6 +33,7 @@ import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.InputState;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.XmppStream;
@@ -456,10 +457,17 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
 
     /** Returns whether this node is slowing the peer down, so that the peer's answers wait behind its unread stanzas. */
     public final boolean isInputDelayed() {
-        return pending.isDelayingInput();
+        return pending.isDelayingInput() || stream.inputState() != InputState.CURRENT;
     }
 
-    final void updateReading() {
+    /** Returns whether the peer has left, and only this node has the stanzas that it sent last. Thread-safe. */
+    public final boolean hasFinalInput() {
+        // A closed endpoint stays registered until its sequencer is idle.
+        return stream.inputState().isFinal() || (isClosed() && stream.hasEnded());
+    }
+
+    /** Lets the stream handle its waiting input, unless backpressure applies. */
+    public final void updateReading() {
         if (!isClosed()) {
             setReading(!backpressure.isPaused());
         }
@@ -703,6 +711,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
             state = State.HALF_CLOSED;
             onDisconnected();
             stream.closeAfterInFlight(error);
+            updateReading();
         }
     }
 

@@ -8,12 +8,15 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stream.InputState;
 
 /**
- * Keeps the {@link UnacknowledgedQueue} of a slowed sender from overflowing. The client's acknowledgements wait behind its
- * own stanzas, for as long as it likes to send too fast. Before the queue or the node's memory fills, the stanzas that
- * the connection has accepted are therefore presumed to have arrived. If a resumption shows that they have not, it fails.
- * Confined to the session's event loop.
+ * Keeps the {@link UnacknowledgedQueue} of a slowed sender from overflowing, for example with the reflections of its room messages.
+ * Normally its input just waits for its acknowledgements, which the stream reads ahead, and the queue keeps every stanza.
+ *
+ * <p>No acknowledgement can be seen from a client that has left, or whose input exceeds the memory for reading ahead. The queue then
+ * keeps only the newest stanzas, and the older ones are presumed to have arrived. A resumption that needs one of them fails. Confined
+ * to the session's event loop.
  */
 final class PresumedAcknowledgements {
     /** Within this time, the kernel notices that a peer has stopped accepting data. */
@@ -30,6 +33,11 @@ final class PresumedAcknowledgements {
     /** How far the queue's count is ahead of the client's. */
     private int unconfirmed;
 
+    /** For how many ticks the input has waited at {@link #waitingNumber} without an acknowledgement. */
+    private int waitingTicks;
+
+    private int waitingNumber;
+
     PresumedAcknowledgements(ClientSession session, UnacknowledgedQueue queue) {
         this.session = session;
         this.queue = queue;
@@ -37,6 +45,35 @@ final class PresumedAcknowledgements {
 
     int unconfirmed() {
         return unconfirmed;
+    }
+
+    boolean needsAcknowledgement() {
+        return isFilledTo(1) && session.isResumable() && !hasWaitExpired();
+    }
+
+    private boolean hasWaitExpired() {
+        return waitingTicks > session.context().limits().pingTimeout().toSeconds();
+    }
+
+    /** Lets the input continue if its client neither acknowledges nor resumes. Called about once a second. */
+    void tick(int nextSequenceNumber) {
+        if (needsAcknowledgement() && session.stream().inputState() != InputState.CURRENT) {
+            waitingTicks = nextSequenceNumber == waitingNumber ? waitingTicks + 1 : 0;
+            waitingNumber = nextSequenceNumber;
+            if (hasWaitExpired()) {
+                session.updateReading();
+            }
+        }
+    }
+
+    private boolean mayPresume() {
+        return switch (session.stream().inputState()) {
+            case CURRENT -> false;
+
+            case UNREAD -> session.stream().hasAcceptedOutputWithin(MIN_AGE);
+            case READ_AHEAD, DISCONNECTED -> hasWaitExpired() || !session.isResumable();
+            case CLOSED -> true;
+        };
     }
 
     /** Returns whether the queue has reached this many quarters of its limit. */
@@ -57,14 +94,14 @@ final class PresumedAcknowledgements {
         // This node's own replicas show how full the standby's are likely to be.
         boolean isUnderPressure = memory.isUnderPressure()
                 || memory.replicas().used() > memory.replicas().limit() / 2;
-        if ((!isFilledTo(2) && !isUnderPressure && memory.isMostlyFree())
-                || !session.stream().hasAcceptedOutputWithin(MIN_AGE)) {
+        boolean savesMemory = isUnderPressure || !memory.isMostlyFree();
+        if (!(savesMemory || isFilledTo(2)) || !mayPresume()) {
             return false;
         }
         Instant old = session.context().timers().now().minus(isUnderPressure ? MIN_AGE_UNDER_PRESSURE : MIN_AGE);
         int before = unconfirmed;
         while (queue.size() > withheld
-                && (queue.oldest().at().isBefore(old) || isFilledTo(2))
+                && ((savesMemory && queue.oldest().at().isBefore(old)) || isFilledTo(2))
                 && !isOnlyCopy(queue.oldest())) {
             queue.acknowledge(queue.acknowledged() + 1);
             unconfirmed++;
@@ -89,6 +126,7 @@ final class PresumedAcknowledgements {
             return false;
         }
         unconfirmed = queue.acknowledged() - count;
+        waitingTicks = 0;
 
         return true;
     }

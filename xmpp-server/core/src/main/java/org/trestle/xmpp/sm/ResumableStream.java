@@ -301,6 +301,11 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     @Override
+    public boolean needsAcknowledgement() {
+        return presumed.needsAcknowledgement();
+    }
+
+    @Override
     public @Nullable StreamError acknowledged(int count) {
         if (!presumed.acknowledge(count)) {
             return tooHigh(count);
@@ -513,6 +518,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             awaitingBinding = null;
         }
         inbound.sendPartialAckIfOverdue();
+        presumed.tick(inbound.sequenceNumber());
         makeRoomIfSlowed();
         replication.tick();
     }

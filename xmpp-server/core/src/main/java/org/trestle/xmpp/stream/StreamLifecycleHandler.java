@@ -52,6 +52,12 @@ public final class StreamLifecycleHandler implements XmppStream {
     private boolean byToken;
     private boolean headerSent;
     private boolean abandoned;
+    private boolean outputLost;
+    private boolean writesWatched;
+
+    /** Whether the peer is a connector or the packaged bridge, which resend their unacknowledged input on another connection. */
+    private boolean peerResends;
+
     private volatile boolean endedByPeer;
     private volatile boolean fromConnector;
     private volatile @Nullable LeaseRequest leaseRequest;
@@ -123,7 +129,20 @@ public final class StreamLifecycleHandler implements XmppStream {
         }
     }
 
-    /** Handles the end of the connection. */
+    /**
+     * Notes that the connection has ended, and returns whether the input that has arrived is still wanted. A client that has
+     * abandoned its negotiation must not take its session back from a later attempt.
+     */
+    public boolean connectionEnded() {
+        outputLost = true;
+        return switch (phase) {
+            case NEGOTIATING -> !protocol.mayResume() && !fromConnector;
+            case OPEN, HALF_CLOSED -> !peerResends || inputState() == InputState.CLOSED;
+            case CLOSING, CLOSED -> false;
+        };
+    }
+
+    /** Handles the end of the connection, after the last of its input. */
     public void disconnected() {
         tasks.cancelDeadline();
         boolean broken = !hasEnded();
@@ -199,7 +218,7 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     @Override
     public void sendXml(String xml) {
-        if (!hasEnded()) {
+        if (!hasEnded() && !outputLost) {
             transport.sendXml(xml);
         }
     }
@@ -282,8 +301,7 @@ public final class StreamLifecycleHandler implements XmppStream {
             return false;
         }
         listener = sessionListener;
-        transport.priority(sessionListener.priority());
-        transport.gateInput(sessionListener::inputObstacle);
+        transport.established(new ListenerInputPolicy(sessionListener), sessionListener.priority());
         phase = StreamPhase.OPEN;
         tasks.cancelDeadline();
         answer.run();
@@ -355,6 +373,7 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     @Override
     public void watch(StanzaWrittenListener watch) {
+        writesWatched = true;
         transport.watch(watch);
     }
 
@@ -370,6 +389,9 @@ public final class StreamLifecycleHandler implements XmppStream {
     private boolean write(Stanza stanza) {
         if (hasEnded()) {
             return false;
+        }
+        if (outputLost) {
+            return writesWatched; // A watcher keeps the stanza until it is written. Any other caller must reroute it.
         }
         counters.count(Event.STANZA_SENT);
         transport.send(stanza);
@@ -389,13 +411,18 @@ public final class StreamLifecycleHandler implements XmppStream {
     @Override
     public boolean writable() {
         return phase == StreamPhase.OPEN
-                ? transport.writable()
+                ? outputLost || transport.writable()
                 : phase == StreamPhase.NEGOTIATING && early.isBelowBackpressure();
     }
 
     @Override
     public void reading(boolean on) {
         transport.reading(on);
+    }
+
+    @Override
+    public InputState inputState() {
+        return transport.inputState();
     }
 
     @Override
@@ -411,7 +438,7 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     @Override
     public void keepAlive() {
-        if (!hasEnded()) {
+        if (!hasEnded() && !outputLost) {
             transport.keepAlive();
         }
     }
@@ -421,6 +448,7 @@ public final class StreamLifecycleHandler implements XmppStream {
      * seconds of silence for the failure of this node. The stream must be open, so that it stays on its event loop.
      */
     public void startHeartbeats() {
+        peerResends = true;
         if (isOpen()) {
             loop().schedule(
                             () -> {
@@ -508,6 +536,9 @@ public final class StreamLifecycleHandler implements XmppStream {
         sendFinalAcknowledgement();
         phase = StreamPhase.HALF_CLOSED;
         tasks.deadline(limits.closing(), transport::abort);
+        if (peerResends) {
+            transport.readUntilClosed();
+        }
         transport.end(error);
     }
 
@@ -528,6 +559,7 @@ public final class StreamLifecycleHandler implements XmppStream {
             early.clear();
             protocol.streamEnded();
         }
+        transport.readUntilClosed();
         transport.abort();
         discardUnderMemoryPressure();
     }
@@ -545,6 +577,7 @@ public final class StreamLifecycleHandler implements XmppStream {
             sendHeader(protocol.serverHeader(), null);
         }
         early.clear();
+        transport.readUntilClosed();
         transport.end(error);
         discardUnderMemoryPressure();
     }

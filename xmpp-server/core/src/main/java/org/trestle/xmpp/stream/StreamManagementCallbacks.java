@@ -36,6 +36,14 @@ public interface StreamManagementCallbacks {
      */
     default void ending() {}
 
+    /**
+     * Returns whether so much output is unacknowledged that a backlog of input should wait, because its answers would fill the queue
+     * that a resumption needs.
+     */
+    default boolean needsAcknowledgement() {
+        return false;
+    }
+
     /** Returns the number of the client's stanzas that the server has handled since {@link #enable}. */
     int handled();
 

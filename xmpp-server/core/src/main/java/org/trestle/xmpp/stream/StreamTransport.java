@@ -4,7 +4,6 @@ import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.net.peer.ConnectionPeer;
@@ -58,10 +57,7 @@ public interface StreamTransport {
     /** Flushes the output immediately; see {@link XmppStream#flush}. */
     default void flush() {}
 
-    /**
-     * Sends the error, if any, and closes the server's stream. Input is then read regardless of backpressure, in order
-     * to receive the peer's closing tag.
-     */
+    /** Sends the error, if any, and closes the server's stream. */
     void end(@Nullable StreamError error);
 
     /** Closes the connection after all output has been written. */
@@ -90,8 +86,18 @@ public interface StreamTransport {
     /** See {@link XmppStream#watchInput}. */
     void watchInput(Runnable listener);
 
-    /** See {@link StreamListener#inputObstacle}. */
-    void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle);
+    /**
+     * Called when the negotiation has ended.
+     *
+     * @param priority determines how much of the node's buffer memory the connection may use
+     */
+    void established(InputPolicy policy, Priority priority);
+
+    /** Thread-safe. */
+    InputState inputState();
+
+    /** Passes on all further input regardless of backpressure, in order to receive the peer's closing tag. */
+    void readUntilClosed();
 
     /** Enables or disables reading, to apply backpressure on behalf of the recipients of the peer's stanzas. */
     void reading(boolean on);
@@ -103,9 +109,6 @@ public interface StreamTransport {
 
     /** Applies the higher limits for authenticated peers, and stops counting the connection as unauthenticated. */
     void authenticated();
-
-    /** Sets the peer's priority, which determines how much of the node's buffer memory its connection may use. */
-    void priority(Priority priority);
 
     /** Raises the stanza size limit to this many bytes. The web transports ignore this. */
     default void raiseStanzaLimit(int bytes) {}

@@ -86,6 +86,11 @@ public interface XmppStream {
     /** Enables or disables reading from the peer, so that a slow recipient can apply backpressure to its senders. */
     void reading(boolean on);
 
+    /** Returns what has become of the input that backpressure has delayed. Thread-safe. */
+    default InputState inputState() {
+        return InputState.CURRENT;
+    }
+
     /** Whether any input, including whitespace (RFC 6120 4.6.1), has arrived since the previous call. */
     boolean receivedSinceLastCheck();
 

@@ -30,7 +30,7 @@ import org.trestle.xmpp.stream.component.ConnectorHandshake;
 public final class FakeHost implements ClientStreamBackend, ComponentStreamBackend {
     public final FakeMechanisms mechanisms = new FakeMechanisms();
     /** The recorded events, in order. */
-    final List<String> events = new ArrayList<>();
+    public final List<String> events = new ArrayList<>();
 
     /** The reported login events, in order. */
     final List<String> received = new ArrayList<>();

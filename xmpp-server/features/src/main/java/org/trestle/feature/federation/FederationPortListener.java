@@ -221,7 +221,7 @@ final class FederationPortListener {
     /** Closes the oldest inbound stream of the selected domains if they have reached the limit, and returns whether it did. */
     private boolean closeOldest(Predicate<String> domains, int limit, String name) {
         List<ServerSession> existing = services.sessions().stream()
-                .filter(each -> each.isOpen()
+                .filter(each -> (each.isOpen() || each.stream().connection().hasFinalInput())
                         && !each.stream().initiated()
                         && domains.test(each.stream().pair().remote()))
                 .toList();

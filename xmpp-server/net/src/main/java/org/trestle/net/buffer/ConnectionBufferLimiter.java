@@ -251,6 +251,11 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
+        release();
+    }
+
+    /** Stops counting the buffers, because the connection has closed. */
+    public void release() {
         removed = true;
         input.clear();
         output.clear();

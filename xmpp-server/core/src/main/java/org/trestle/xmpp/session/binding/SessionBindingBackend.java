@@ -49,6 +49,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
     private final SessionResumer resumer;
     private final SessionAdmission admission;
     private final ResourceBinder binder;
+    private final FinalInputBarrier finalInput;
     private final BackgroundTaskHealth reservations;
     private final InlineBindOperations inlineSessions;
 
@@ -71,6 +72,8 @@ public final class SessionBindingBackend implements ClientStreamBackend {
         this.admission = sessions.admission();
         this.binder = new ResourceBinder(
                 sessions, cluster, endpoints, leases, sessions.settings(), features::isInfrastructure);
+        this.finalInput =
+                new FinalInputBarrier(cluster, endpoints, sessions.context().timers());
         this.inlineSessions = new InlineBinder(
                 cluster.directory(), features, sessions.context().limits().idleTimeout(), this::bind);
         this.reservations = new BackgroundTaskHealth("reserved-addresses", registry);
@@ -137,6 +140,23 @@ public final class SessionBindingBackend implements ClientStreamBackend {
     }
 
     private CompletionStage<BindResult> bind(
+            XmppStream stream, BareJid account, @Nullable String resource, ConflictPolicy policy) {
+        CompletionStage<Boolean> ended = stream.leaseRequest() == null ? finalInput.await(account, resource) : null;
+        if (ended == null) {
+            return admit(stream, account, resource, policy);
+        }
+        return ended.thenComposeAsync(
+                hasEnded -> hasEnded && !stream.hasEnded()
+                        ? admit(stream, account, resource, policy)
+                        : CompletableFuture.completedFuture(
+                                binder.refused(
+                                        StanzaError.of(
+                                                StanzaError.Condition.RESOURCE_CONSTRAINT,
+                                                "the stanzas of this resource's last session are still being delivered; try again later"))),
+                stream.loop());
+    }
+
+    private CompletionStage<BindResult> admit(
             XmppStream stream, BareJid account, @Nullable String resource, ConflictPolicy policy) {
         Priority priority = sessions.priorityOf(account);
         if (priority != Priority.RESERVED) {

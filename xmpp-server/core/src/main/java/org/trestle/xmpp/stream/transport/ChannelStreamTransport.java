@@ -8,16 +8,19 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.WriteFailures;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Token;
 import org.trestle.xmpp.stream.BufferUsageListener;
+import org.trestle.xmpp.stream.InputPolicy;
+import org.trestle.xmpp.stream.InputState;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamLifecycleHandler;
@@ -46,16 +49,19 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
         this.counters = counters;
         this.ticket = ticket;
         this.output = new OutputBatcher(this::context, framed);
-        this.input = new InboundFlowController(
-                this::next,
-                token -> stream().receive(token),
-                on -> context().channel().config().setAutoRead(on));
+        this.input = new InboundFlowController(new Input(), limits.buffers().input());
     }
 
     public abstract StreamLifecycleHandler stream();
 
     /** Returns the next token of the input that has arrived, or null if it is incomplete. */
     protected abstract @Nullable Token nextToken();
+
+    /** Returns the memory that holds input for {@link #nextToken}. */
+    protected abstract long unparsedBytes();
+
+    /** Frees the unparsed input, after the stream has ended. */
+    protected void releaseInput() {}
 
     public final ChannelHandlerContext context() {
         ChannelHandlerContext current = context;
@@ -70,28 +76,79 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
         this.context = context;
         guard = ConnectionBufferLimiter.install(context.channel(), limits.buffers());
         guard.measure(inputBytes);
+        WriteFailures.keepReading(context.channel());
     }
 
-    private @Nullable Token next() {
-        Token token = nextToken();
-        if (token == null && guard != null) {
-            guard.update();
+    private final class Input implements InboundFlowController.Connection {
+        private boolean unsentLimited;
+
+        @Override
+        public @Nullable Token next() {
+            Token token = nextToken();
+            if (token == null && guard != null) {
+                guard.update();
+            }
+            return token;
         }
-        return token;
+
+        @Override
+        public void handle(Token token) {
+            stream().receive(token);
+        }
+
+        @Override
+        public void read(boolean on) {
+            limitReadSize();
+            context().channel().config().setAutoRead(on);
+        }
+
+        @Override
+        public long unparsedBytes() {
+            return ChannelStreamTransport.this.unparsedBytes();
+        }
+
+        @Override
+        public boolean probeOutput() {
+            if (!unsentLimited) {
+                unsentLimited = true;
+                SocketProgress.limitUnsentBytes(context().channel());
+            }
+            return writable();
+        }
+
+        @Override
+        public ConnectionPeer peer() {
+            return ChannelStreamTransport.this.peer();
+        }
+
+        @Override
+        public void abort() {
+            discard();
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            stream().later(task);
+        }
+    }
+
+    private void limitReadSize() {
+        if (guard != null && input.isShortOfRoom()) {
+            guard.useSmallReads();
+        }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        try {
-            input.drainLastTokens();
-        } finally {
-            disconnect();
+        if (guard != null) {
+            guard.release();
         }
+        input.disconnected(stream().connectionEnded(), this::disconnect);
     }
 
     private void disconnect() {
         output.release();
-        input.stop();
+        releaseInput();
         try {
             stream().disconnected();
         } finally {
@@ -109,6 +166,7 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
 
     @Override
     public final void channelReadComplete(ChannelHandlerContext context) {
+        limitReadSize();
         output.flushBatch();
         context.fireChannelReadComplete();
     }
@@ -117,12 +175,18 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     public final void channelWritabilityChanged(ChannelHandlerContext context) {
         if (writable()) {
             stream().writableAgain();
+            if (input.state() == InputState.UNREAD) {
+                stream().later(input::drain);
+            }
         }
         context.fireChannelWritabilityChanged();
     }
 
     @Override
     public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (WriteFailures.isExpected(context.channel(), cause)) {
+            return;
+        }
         if (cause instanceof IOException || cause instanceof DecoderException) {
             LOG.debug("connection lost: peer={} why={}", peer(), cause.getMessage());
             context.close();
@@ -149,7 +213,8 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     }
 
     private void dropIfNotReading() {
-        if (output.waiting() > limits.maxWaiting()) {
+        if (output.waiting() > limits.maxWaiting()
+                && !WriteFailures.isOnlyReading(context().channel())) {
             counters.count(Event.SLOW_PEER_DROPPED);
             LOG.debug("disconnecting a peer that does not read its output: peer={}", peer());
             // No stream error is sent, because the peer would not read it.
@@ -198,19 +263,18 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     }
 
     @Override
-    public final void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle) {
-        input.gate(obstacle, stream()::later);
+    public final InputState inputState() {
+        return input.state();
+    }
+
+    @Override
+    public final void readUntilClosed() {
+        input.readUntilClosed();
     }
 
     @Override
     public final void reading(boolean on) {
-        if (!on && guard != null) {
-            guard.useSmallReads();
-        }
         input.wanted(on);
-        if (on && !input.isDraining()) {
-            stream().later(input::drain);
-        }
     }
 
     @Override
@@ -224,7 +288,8 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     }
 
     @Override
-    public final void priority(Priority priority) {
+    public final void established(InputPolicy policy, Priority priority) {
+        input.open(policy, priority);
         if (guard != null) {
             guard.charge(ConnectionBufferLimiter.Output.SESSION);
             guard.priority(priority);

@@ -1,21 +1,60 @@
 package org.trestle.xmpp.stream.transport;
 
-import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.Priority;
+import org.trestle.base.log.LogRateLimiter;
+import org.trestle.net.buffer.EvictingMemoryBudget;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.xml.Token;
+import org.trestle.xmpp.stream.InputPolicy;
+import org.trestle.xmpp.stream.InputState;
 
 /**
- * Controls when the input of one connection is processed and when it is suspended. Confined to the connection's event
- * loop.
+ * Decides when the input of one connection is read, and when it is handled. Confined to the connection's event loop.
+ *
+ * <p>Backpressure stops the handling at once, but an open stream reads ahead into an {@link InputBacklog} while that has room. A
+ * program that exits would otherwise take the rest of its batch with it, and a client's acknowledgements would wait behind its
+ * stanzas. The end of the connection queues behind the input, so closing neither loses stanzas nor evades the backpressure.
  */
 public final class InboundFlowController {
+    private static final Logger LOG = LoggerFactory.getLogger(InboundFlowController.class);
+    private static final LogRateLimiter EVICTION_LINES = new LogRateLimiter(1);
+
+    /** After this much of a backlog, the event loop's other work gets a turn. */
+    private static final int BYTES_PER_TURN = 256 * 1024;
+
+    /** A shorter backlog causes little output, so it does not wait for the peer to acknowledge. */
+    private static final int LONG_BACKLOG_BYTES = 16 * 1024;
+
+    /** The connection whose input is controlled. As an executor, it queues a task on its event loop from any thread. */
+    public interface Connection extends Executor {
+        /** Returns the next token, or null if none is available. */
+        @Nullable
+        Token next();
+
+        void handle(Token token);
+
+        /** Enables or disables reading from the network. */
+        void read(boolean on);
+
+        /** Returns the memory that holds input for {@link #next}. */
+        long unparsedBytes();
+
+        /** Returns whether the peer's host accepts the output. If not, {@link #drain} must be called when it does again. */
+        default boolean probeOutput() {
+            return true;
+        }
+
+        ConnectionPeer peer();
+
+        /** Closes the connection at once. */
+        void abort();
+    }
+
     private enum Mode {
         /** Input is processed unless it is suspended or backpressure applies. */
         USUAL,
@@ -24,31 +63,35 @@ public final class InboundFlowController {
         NOTHING
     }
 
-    private static final int MAX_LAST_TOKENS = 16;
-
-    private final Supplier<@Nullable Token> source;
-    private final Consumer<Token> sink;
-    private final Consumer<Boolean> reading;
+    private final Connection connection;
+    private final EvictingMemoryBudget budget;
     private Mode mode = Mode.USUAL;
     private boolean receivedSinceLastCheck;
     private Runnable listener = () -> {};
-    private BooleanSupplier gate = () -> true;
+    private Priority priority = Priority.UNAUTHENTICATED;
+
+    /** Null until the stream is open. Before that, a token can change how the next one is parsed, so nothing is read ahead. */
+    private @Nullable InputPolicy policy;
+
+    /** Null while the handling keeps up with the input. */
+    private @Nullable InputBacklog backlog;
+
+    private @Nullable Runnable onEnd;
+    private volatile InputState state = InputState.CURRENT;
     private int suspensions;
     private boolean wanted = true;
+    private boolean reading = true;
     private boolean draining;
+    private boolean drainQueued;
+    private boolean disconnected;
+    private boolean backlogFull;
 
-    /** Whether input from before a pause may be left. Reading more first would let the buffer grow with every pause. */
-    private boolean hasBacklog;
+    /** Whether complete tokens may be unparsed. Reading more first would let the buffer grow with every pause. */
+    private boolean hasUnparsed;
 
-    /**
-     * @param source returns the next token, or null if none is available
-     * @param sink receives the tokens while input is not suspended
-     * @param reading enables or disables reading from the connection
-     */
-    public InboundFlowController(Supplier<@Nullable Token> source, Consumer<Token> sink, Consumer<Boolean> reading) {
-        this.source = source;
-        this.sink = sink;
-        this.reading = reading;
+    public InboundFlowController(Connection connection, EvictingMemoryBudget budget) {
+        this.connection = connection;
+        this.budget = budget;
     }
 
     /** Records that input has arrived. */
@@ -71,44 +114,34 @@ public final class InboundFlowController {
         return was;
     }
 
-    /**
-     * Stops reading ({@code on} is false) or continues it, as backpressure. To continue, the caller must also
-     * {@link #drain}.
-     */
+    /** Called when the negotiation has ended. */
+    public void open(InputPolicy streamPolicy, Priority peerPriority) {
+        policy = streamPolicy;
+        priority = peerPriority;
+    }
+
+    /** Thread-safe. */
+    public InputState state() {
+        return state;
+    }
+
+    /** Stops handling input ({@code on} is false) or continues it, as backpressure. */
     public void wanted(boolean on) {
         wanted = on;
-        if (!on) {
-            hasBacklog = true;
+        if (on && !draining) {
+            drainLater();
         }
-        update();
     }
 
-    /**
-     * Asks {@code obstacle} before each token. If it returns a stage, input is suspended until that has completed.
-     *
-     * @param loop runs a task on the connection's event loop
-     */
-    public void gate(Supplier<@Nullable CompletionStage<?>> obstacle, Executor loop) {
-        gate = () -> {
-            CompletionStage<?> removed = obstacle.get();
-            if (removed != null) {
-                suspend();
-                removed.whenComplete((result, failure) -> loop.execute(this::resume));
-            }
-            return removed == null;
-        };
-    }
-
-    /** Suspends input while other work is pending. */
+    /** Neither reads nor handles input while other work is pending. */
     public void suspend() {
         suspensions++;
-        update();
+        updateReading();
     }
 
     /** Undoes one {@link #suspend} and processes the buffered input. */
     public void resume() {
         suspensions--;
-        update();
         drain();
     }
 
@@ -117,64 +150,202 @@ public final class InboundFlowController {
      * Called when the server has closed its stream.
      */
     public void readUntilClosed() {
-        mode = Mode.ALL;
-        update();
+        if (mode == Mode.USUAL) {
+            mode = Mode.ALL;
+            wanted(true);
+        }
     }
 
     /**
-     * Passes on the input that backpressure has held back when the connection closes, because a script may send a few
-     * stanzas and leave without waiting. A longer backlog is dropped, so that closing does not evade the backpressure.
+     * Called once, when the connection has ended.
+     *
+     * @param handlesRest whether to handle the input that has arrived, or to discard it
+     * @param then runs when no more input will be handled
      */
-    public void drainLastTokens() {
-        if (!hasBacklog || draining || mode != Mode.USUAL || suspensions > 0 || !gate.getAsBoolean()) {
-            return;
-        }
-        List<Token> last = Stream.generate(source)
-                .takeWhile(Objects::nonNull)
-                .limit(MAX_LAST_TOKENS + 1)
-                .toList();
-        if (last.size() <= MAX_LAST_TOKENS) {
-            last.forEach(sink);
+    public void disconnected(boolean handlesRest, Runnable then) {
+        disconnected = true;
+        onEnd = then;
+        if (handlesRest && mode != Mode.NOTHING) {
+            drain();
+        } else {
+            stop();
         }
     }
 
-    /** Stops passing on input. Called when the connection has closed. */
+    /** Discards the waiting input, and handles no more. */
     public void stop() {
         mode = Mode.NOTHING;
-    }
-
-    private void update() {
-        reading.accept(mode != Mode.USUAL || (wanted && !hasBacklog && suspensions == 0));
-    }
-
-    private void endBacklog() {
-        if (hasBacklog) {
-            hasBacklog = false;
-            update();
+        releaseBacklog();
+        Runnable then = onEnd;
+        onEnd = null;
+        if (then != null) {
+            then.run();
         }
     }
 
-    public boolean isDraining() {
-        return draining;
-    }
-
-    /** Delivers the available tokens until input is suspended. */
+    /** Handles the available tokens until backpressure applies, and reads the others ahead. */
     public void drain() {
         if (draining) {
             return;
         }
         draining = true;
+        hasUnparsed = true;
         try {
-            while (mode == Mode.ALL || (mode == Mode.USUAL && wanted && suspensions == 0 && gate.getAsBoolean())) {
-                Token token = source.get();
-                if (token == null) {
-                    endBacklog();
-                    break;
-                }
-                sink.accept(token);
-            }
+            advance();
         } finally {
             draining = false;
+        }
+        if (mode == Mode.NOTHING) {
+            return;
+        }
+        if (hasUnparsed || (backlog != null && !backlog.isEmpty())) {
+            recordWaitingInput();
+        } else if (disconnected) {
+            stop();
+        } else {
+            releaseBacklog();
+        }
+        updateReading();
+    }
+
+    private void drainLater() {
+        if (!drainQueued) {
+            drainQueued = true;
+            connection.execute(() -> {
+                drainQueued = false;
+                drain();
+            });
+        }
+    }
+
+    private void advance() {
+        long handledBytes = 0;
+        while (mode == Mode.ALL || (mode == Mode.USUAL && suspensions == 0 && passesObstacle())) {
+            boolean mayHandle = mode == Mode.ALL || mayHandle();
+            if (mayHandle && handledBytes < BYTES_PER_TURN) {
+                Token token = backlog == null || backlog.isEmpty() ? parse() : backlog.poll();
+                if (token == null) {
+                    return;
+                }
+                backlogFull = false;
+                handledBytes += backlog == null ? 0 : InputBacklog.sizeOf(token);
+                connection.handle(token);
+            } else if (!readAhead()) {
+                if (mayHandle) {
+                    drainLater();
+                }
+                return;
+            }
+        }
+    }
+
+    private @Nullable Token parse() {
+        Token token = connection.next();
+        hasUnparsed = token != null;
+        return token;
+    }
+
+    private boolean passesObstacle() {
+        CompletionStage<?> removed = policy == null ? null : policy.obstacle();
+        if (removed != null) {
+            suspend();
+            removed.whenComplete((result, failure) -> connection.execute(this::resume));
+        }
+        return removed == null;
+    }
+
+    private boolean mayHandle() {
+        if (backlog == null || policy == null) {
+            return wanted;
+        }
+        if (!wanted) {
+            return disconnected && backlog.startsWithClosingTag();
+        }
+        if (backlog.endsWithClosingTag() || !policy.needsAcknowledgement()) {
+            return true;
+        }
+        // A full backlog must advance to reach the acknowledgement. Only the network can then tell that the peer is
+        // there.
+        return backlogFull ? !disconnected && connection.probeOutput() : backlog.bytes() < LONG_BACKLOG_BYTES;
+    }
+
+    /** Reads one token ahead, or notes that there is no room for it. Returns false if nothing has changed. */
+    private boolean readAhead() {
+        InputPolicy current = policy;
+        if (current == null || backlog().endsWithClosingTag()) {
+            return false;
+        }
+        boolean wasFull = backlogFull;
+        backlogFull = backlog().room() <= 0 && !backlog().isEmpty();
+        if (backlogFull) {
+            return !wasFull;
+        }
+        Token token = parse();
+        if (token instanceof Token.Child child && current.mayOvertake(child)) {
+            connection.handle(token);
+        } else if (token != null) {
+            backlog().add(token);
+        }
+        return token != null || wasFull;
+    }
+
+    private InputBacklog backlog() {
+        if (backlog == null) {
+            backlog = new InputBacklog(budget, priority, () -> connection.execute(this::evicted));
+        }
+        return backlog;
+    }
+
+    private void recordWaitingInput() {
+        if (backlog == null && !disconnected) {
+            return;
+        }
+        // An open connection charges its unparsed input itself.
+        backlog().charge(disconnected ? connection.unparsedBytes() : 0);
+        if (backlog().endsWithClosingTag()) {
+            state = InputState.CLOSED;
+        } else if (disconnected) {
+            state = InputState.DISCONNECTED;
+        } else {
+            state = backlogFull ? InputState.UNREAD : InputState.READ_AHEAD;
+        }
+    }
+
+    private void releaseBacklog() {
+        if (backlog != null) {
+            backlog.release();
+            backlog = null;
+            backlogFull = false;
+            state = InputState.CURRENT;
+        }
+    }
+
+    /** Returns whether a read of the usual size might not fit into the backlog. */
+    boolean isShortOfRoom() {
+        return backlog != null && backlog.room() < BYTES_PER_TURN;
+    }
+
+    private void evicted() {
+        if (backlog == null) {
+            return;
+        }
+        synchronized (EVICTION_LINES) {
+            if (EVICTION_LINES.tryAcquire(System.currentTimeMillis())) {
+                LOG.warn(
+                        "discarded the unacknowledged input of peer={} and of {} others: the budget input-buffers is exhausted; raise trestle.budgets.input-buffers",
+                        connection.peer(),
+                        EVICTION_LINES.suppressed());
+            }
+        }
+        stop();
+        connection.abort();
+    }
+
+    private void updateReading() {
+        boolean on = !hasUnparsed && (suspensions == 0 || mode == Mode.ALL);
+        if (on != reading && !disconnected) {
+            reading = on;
+            connection.read(on);
         }
     }
 }

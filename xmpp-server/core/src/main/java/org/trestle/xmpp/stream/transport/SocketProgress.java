@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream.transport;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
 import java.time.Duration;
@@ -14,7 +15,16 @@ public final class SocketProgress {
     /** A segment that was retransmitted this often in a row indicates an unreachable peer, not ordinary loss. */
     private static final int MAX_RETRANSMISSIONS = 3;
 
+    private static final long MAX_UNSENT_BYTES = 32 * 1024;
+
     private SocketProgress() {}
+
+    /** Limits the output that waits in the kernel, on Linux, so that the channel's writability follows the peer's progress. */
+    public static void limitUnsentBytes(Channel channel) {
+        if (channel.isOpen()) {
+            channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
+        }
+    }
 
     /**
      * Returns whether the kernel has sent data within this period to a peer that is reachable. It sends nothing while the

@@ -202,7 +202,7 @@ final class InboundStanzaHandler {
     /** Closes a superseded stream, so that the peer resumes it. The connection may still be dispatching its input. */
     void abortSuperseded() {
         services.execute(() -> {
-            if (connection.isOpen()) {
+            if (connection.isOpen() || connection.hasFinalInput()) {
                 connection.abort("this node has lost its lease");
             }
         });

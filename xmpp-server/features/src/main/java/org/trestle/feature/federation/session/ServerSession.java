@@ -220,7 +220,9 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
     }
 
     private void resume(String id, @Nullable Integer peerCount) {
+        management = Management.RESUMING;
         connection.await(services.counts().claim(key(id)), count -> {
+            management = Management.OFF;
             if (count.isEmpty() || peerCount == null) {
                 connection.sendXml("<failed xmlns='" + Namespaces.STREAM_MANAGEMENT + "'><item-not-found xmlns='"
                         + Namespaces.STANZA_ERRORS + "'/></failed>");
@@ -403,6 +405,9 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
             connection.closeOutput(error);
             return;
         }
+        if (!connection.isOpen()) {
+            return; // The peer has left, and the stream ends behind its last stanza.
+        }
         connection.pause(this);
         connection.deadline(Duration.ofSeconds(1), reason);
         acknowledge(() -> connection.close(error, reason));
@@ -435,6 +440,23 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
                         .recordFinal(inbound.sequenceId(), inbound.received(), inbound::whenSafe, inbound::supersede);
             }
         }
+        notifyListener(reason);
+    }
+
+    /** A stream that is closing has sent its final count. Stanzas behind an unfinished negotiation are resent. */
+    @Override
+    public boolean wantsLastInput() {
+        return !(closing && isManaged()) && (management == Management.OFF || isManaged());
+    }
+
+    @Override
+    public void outputLost(String reason) {
+        reverseOffer = null;
+        notifyListener(reason);
+        listener = null;
+    }
+
+    private void notifyListener(String reason) {
         String error = connection.peerError();
         if (listener != null) {
             listener.closed(

@@ -6,7 +6,6 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
-import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
@@ -30,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
+import org.trestle.net.WriteFailures;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
@@ -43,6 +43,7 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 import org.trestle.xmpp.stream.transport.InboundFlowController;
 import org.trestle.xmpp.stream.transport.OutputBatcher;
+import org.trestle.xmpp.stream.transport.SocketProgress;
 
 /**
  * One TCP connection with another server, in either direction. It frames the XML stream and passes its elements to a
@@ -59,12 +60,6 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
      */
     private static final int MAX_UNREAD_BYTES = 2 * ServerStreamElements.MAX_STANZA_BYTES;
 
-    /**
-     * Limits the output that waits in the kernel for a slow peer, on Linux. The rest stays in the link's queue, which
-     * survives the connection, and the connection becomes writable in steps that are small enough to show progress.
-     */
-    private static final long MAX_UNSENT_SOCKET_BYTES = 32 * 1024;
-
     /** Receives the events of a connection. */
     public interface Handler {
         void header(StartTag tag);
@@ -73,6 +68,14 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
         /** Called when the connection has become writable again, because the peer has read the pending output. */
         default void writable() {}
+
+        /** Returns whether the elements that still wait when the connection ends must be handled. */
+        default boolean wantsLastInput() {
+            return false;
+        }
+
+        /** Called when the connection has ended while elements are still waiting. They and {@link #closed} follow. */
+        default void outputLost(String reason) {}
 
         /** Called once when the stream has ended. {@code reason} is a description for the operator. */
         void closed(String reason);
@@ -90,6 +93,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     private @Nullable Handler handler;
     private @Nullable Future<?> deadline;
     private @Nullable String peerError;
+    private String disconnectReason = "the connection was closed";
     private boolean headerSent;
     private boolean ended;
     private boolean outputClosed;
@@ -100,7 +104,8 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         this.channel = channel;
         this.peer = peer;
         this.guard = ConnectionBufferLimiter.install(channel, buffers);
-        this.input = new InboundFlowController(this::next, this::receive, channel.config()::setAutoRead);
+        this.input = new InboundFlowController(new Input(), buffers.input());
+        WriteFailures.keepReading(channel);
         guard.measure(tokenizer::capacity);
     }
 
@@ -118,9 +123,9 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         handler = next;
     }
 
-    /** See {@link InboundFlowController#gate}. */
+    /** Called when the negotiation has ended. All input waits for any stage that {@code obstacle} returns. */
     public void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle) {
-        input.gate(obstacle, task -> loop().execute(task));
+        input.open(obstacle::get, Priority.ANONYMOUS);
     }
 
     public ConnectionPeer peer() {
@@ -135,12 +140,45 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         return Objects.requireNonNull(context);
     }
 
-    private @Nullable Token next() {
-        Token token = tokenizer.next();
-        if (token == null) {
-            guard.update();
+    private final class Input implements InboundFlowController.Connection {
+        @Override
+        public @Nullable Token next() {
+            Token token = tokenizer.next();
+            if (token == null) {
+                guard.update();
+            }
+            return token;
         }
-        return token;
+
+        @Override
+        public void handle(Token token) {
+            receive(token);
+        }
+
+        @Override
+        public void read(boolean on) {
+            channel.config().setAutoRead(on);
+        }
+
+        @Override
+        public long unparsedBytes() {
+            return tokenizer.capacity();
+        }
+
+        @Override
+        public ConnectionPeer peer() {
+            return peer;
+        }
+
+        @Override
+        public void abort() {
+            ServerConnection.this.abort("this node has no memory left for the peer's input");
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            loop().execute(() -> guarded(task));
+        }
     }
 
     private void receive(Token token) {
@@ -182,7 +220,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     public void sendXml(String xml) {
         if (isOpen()) {
             output.xml(xml);
-            if (output.waiting() > MAX_UNREAD_BYTES) {
+            if (output.waiting() > MAX_UNREAD_BYTES && channel.isActive() && !WriteFailures.isOnlyReading(channel)) {
                 abort("the peer does not read its input");
             }
         }
@@ -196,6 +234,11 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     public boolean isWritable() {
         return isOpen() && channel.isWritable();
+    }
+
+    /** Returns whether the peer has left, and its last elements still wait. */
+    public boolean hasFinalInput() {
+        return input.state().isFinal();
     }
 
     public boolean isOpen() {
@@ -263,9 +306,8 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         tokenizer.withLimits(limits);
         guard.charge(ConnectionBufferLimiter.Output.SESSION);
         guard.priority(Priority.ANONYMOUS);
-        if (channel.isOpen()) { // The peer may have disconnected while it was being verified.
-            channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_SOCKET_BYTES);
-        }
+        // The rest of the output stays in the link's queue, which survives the connection.
+        SocketProgress.limitUnsentBytes(channel);
     }
 
     /**
@@ -281,7 +323,6 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     public void resume(Object holder) {
         if (pausedBy.remove(holder) && pausedBy.isEmpty()) {
             input.wanted(true);
-            loop().execute(() -> guarded(input::drain));
         }
     }
 
@@ -334,6 +375,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     public void close(@Nullable StreamError error, String reason) {
         closeOutput(error);
         end(reason);
+        input.readUntilClosed();
     }
 
     /**
@@ -349,12 +391,12 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
                 + (error == null ? "" : StreamLevelXmlBuilder.error(error))
                 + StreamLevelXmlBuilder.END);
         output.flushBatch();
-        input.readUntilClosed();
         schedule(CLOSE_TIMEOUT, output::discard);
     }
 
     /** Closes the connection without ending the stream, so that the peer may resume it (XEP-0198 5). */
     public void abort(String reason) {
+        disconnectReason = reason;
         input.stop();
         guard.abort();
         end(reason);
@@ -401,8 +443,12 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     public void channelInactive(ChannelHandlerContext ignored) {
         cancelDeadline();
         output.release();
-        input.stop();
-        end("the connection was closed");
+        guard.release();
+        outputClosed = true;
+        input.disconnected(!ended && handler != null && handler.wantsLastInput(), () -> end(disconnectReason));
+        if (handler != null) {
+            handler.outputLost(disconnectReason);
+        }
     }
 
     @Override
@@ -414,8 +460,12 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ignored, Throwable cause) {
+        if (WriteFailures.isExpected(channel, cause)) {
+            return;
+        }
         if (cause instanceof IOException || cause instanceof DecoderException) {
-            abort("the connection was lost: " + describe(cause));
+            disconnectReason = "the connection was lost: " + describe(cause);
+            guard.abort();
         } else {
             LOG.error("closing a server-to-server stream: internal error: peer={}", peer, cause);
             fail(StreamError.Condition.INTERNAL_SERVER_ERROR, "internal error");

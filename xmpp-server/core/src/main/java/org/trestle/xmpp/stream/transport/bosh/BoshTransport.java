@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
@@ -18,6 +17,8 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Token;
 import org.trestle.xmpp.stream.BufferUsageListener;
+import org.trestle.xmpp.stream.InputPolicy;
+import org.trestle.xmpp.stream.InputState;
 import org.trestle.xmpp.stream.PerPortStreamRegistry;
 import org.trestle.xmpp.stream.ServerHeader;
 import org.trestle.xmpp.stream.StreamCounters.Event;
@@ -105,7 +106,46 @@ public final class BoshTransport implements StreamTransport {
         this.window = new BoshWindow(first.rid(), parameters.requests());
         this.buffers = new BoshBuffers(limits.buffers(), window, this::onLoop, this::abort);
         this.stream = new StreamLifecycleHandler(this, limits, endpoint.counters(), protocol);
-        this.input = new InboundFlowController(this::next, stream::receive, on -> {});
+        this.input = new InboundFlowController(new Input(), limits.buffers().input());
+    }
+
+    private final class Input implements InboundFlowController.Connection {
+        @Override
+        public @Nullable Token next() {
+            return BoshTransport.this.next();
+        }
+
+        @Override
+        public void handle(Token token) {
+            stream.receive(token);
+        }
+
+        /** Does nothing, because a request is answered only when it has been parsed. */
+        @Override
+        public void read(boolean on) {}
+
+        @Override
+        public long unparsedBytes() {
+            return current == null ? 0 : current.body().bytes();
+        }
+
+        @Override
+        public ConnectionPeer peer() {
+            return client.peer();
+        }
+
+        @Override
+        public void abort() {
+            BoshTransport.this.abort();
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            stream.later(() -> {
+                task.run();
+                answerHeldRequests();
+            });
+        }
     }
 
     /** Whether the client has authenticated. Thread-safe. */
@@ -300,7 +340,7 @@ public final class BoshTransport implements StreamTransport {
             boolean none = window.held() == 0;
             long seconds = none ? inactivitySeconds : Math.max(1, parameters.waitSeconds());
             deadline = loop.schedule(
-                    () -> onLoop(none ? this::abort : this::onWaitExpired),
+                    () -> onLoop(none ? this::onInactive : this::onWaitExpired),
                     lastActivityNanos + TimeUnit.SECONDS.toNanos(seconds) - now(),
                     TimeUnit.NANOSECONDS);
         }
@@ -312,6 +352,15 @@ public final class BoshTransport implements StreamTransport {
             abort();
         } else if (!closed) {
             buffers.update(beforeLogin);
+        }
+    }
+
+    /** The last requests of a client that has left are parsed before its session ends. */
+    private void onInactive() {
+        if (input.state() == InputState.UNREAD) {
+            onWaitExpired();
+        } else {
+            abort();
         }
     }
 
@@ -374,7 +423,7 @@ public final class BoshTransport implements StreamTransport {
 
     @Override
     public void end(@Nullable StreamError error) {
-        input.readUntilClosed();
+
         ending = true;
         String host = error == null ? null : error.host();
         if (host != null) {
@@ -408,16 +457,18 @@ public final class BoshTransport implements StreamTransport {
         cancel();
         window.end(BoshResponses.terminate("item-not-found"));
         buffers.release();
-        input.stop();
+
         endpoint.remove(stream);
         resources.gone().run();
-        onLoop(() -> {
-            try {
-                stream.disconnected();
-            } finally {
-                resources.ticket().release();
-            }
-        });
+        input.disconnected(stream.connectionEnded(), () -> onLoop(this::disconnect));
+    }
+
+    private void disconnect() {
+        try {
+            stream.disconnected();
+        } finally {
+            resources.ticket().release();
+        }
     }
 
     // The following methods report the transport's state and control its input.
@@ -459,21 +510,18 @@ public final class BoshTransport implements StreamTransport {
     }
 
     @Override
-    public void gateInput(Supplier<@Nullable CompletionStage<?>> obstacle) {
-        input.gate(obstacle, stream::later);
+    public InputState inputState() {
+        return input.state();
+    }
+
+    @Override
+    public void readUntilClosed() {
+        input.readUntilClosed();
     }
 
     @Override
     public void reading(boolean on) {
         input.wanted(on);
-        if (on && !input.isDraining()) {
-            stream.later(this::processInput);
-        }
-    }
-
-    private void processInput() {
-        input.drain();
-        answerHeldRequests();
     }
 
     @Override
@@ -488,7 +536,8 @@ public final class BoshTransport implements StreamTransport {
     }
 
     @Override
-    public void priority(Priority priority) {
+    public void established(InputPolicy policy, Priority priority) {
+        input.open(policy, priority);
         buffers.priority(priority);
     }
 

@@ -68,6 +68,11 @@ public final class TcpTransport extends ChannelStreamTransport {
     }
 
     @Override
+    protected long unparsedBytes() {
+        return tokenizer.capacity();
+    }
+
+    @Override
     public void handlerAdded(ChannelHandlerContext context) {
         attach(context, tokenizer::capacity);
         stream.connected();
@@ -143,7 +148,7 @@ public final class TcpTransport extends ChannelStreamTransport {
 
     @Override
     public void end(@Nullable StreamError error) {
-        input.readUntilClosed();
+
         output.xml((error == null ? "" : StreamLevelXmlBuilder.error(error)) + StreamLevelXmlBuilder.END);
         output.flushBatch();
     }

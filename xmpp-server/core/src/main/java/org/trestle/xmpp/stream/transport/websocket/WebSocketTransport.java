@@ -70,6 +70,16 @@ public final class WebSocketTransport extends ChannelStreamTransport {
     }
 
     @Override
+    protected long unparsedBytes() {
+        return elements.bufferedBytes();
+    }
+
+    @Override
+    protected void releaseInput() {
+        elements.discard();
+    }
+
+    @Override
     public void handlerAdded(ChannelHandlerContext context) {
         WebSocketMessageAssembler messages = context.pipeline().get(WebSocketMessageAssembler.class);
         attach(context, () -> elements.bufferedBytes() + (messages == null ? 0 : messages.bufferedBytes()));
@@ -100,7 +110,7 @@ public final class WebSocketTransport extends ChannelStreamTransport {
         try {
             super.channelInactive(context);
         } finally {
-            elements.discard();
+
             context.fireChannelInactive();
         }
     }
@@ -130,7 +140,7 @@ public final class WebSocketTransport extends ChannelStreamTransport {
      */
     @Override
     public void end(@Nullable StreamError error) {
-        input.readUntilClosed();
+
         String host = error == null ? null : error.host();
         if (host != null) {
             output.xml(XmlWriter.text(

@@ -10,6 +10,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -309,5 +310,23 @@ final class BoshTransportTest {
             clock.runPendingTasks();
         }
         assertNotNull(Element.parse(next("ack='100'", "").answer()).attribute("report"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"type='terminate', 1000000", "'', 1000000", "'', 100000"})
+    void theStanzasOfAPausedClientOutlastItsSession(String attributes, int budget) {
+        ConnectionResourceBudgets budgets = limitInputTo(budget);
+        logIn("");
+        XmppStream stream = Objects.requireNonNull(host.stream);
+        stream.reading(false);
+        next("", message("first").repeat(200)).breaks();
+        next(attributes, message("last")).breaks();
+        wait(61);
+        stream.reading(true);
+        wait(1);
+        wait(61);
+        assertEquals(201, Collections.frequency(host.events, "stanza message"));
+        assertTrue(host.closed.isDone());
+        assertEquals(0, budgets.input().used());
     }
 }
