@@ -1,6 +1,7 @@
 package org.trestle.auth.attempts;
 
 import java.net.InetAddress;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ public final class LoginRateLimiter {
     private final KeyedRateLimiter repeats;
     private final KeyedRateLimiter checks;
     private final FailureHistory history;
+    private final RunningChecks running = new RunningChecks();
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedAccounts = new LongAdder();
 
@@ -115,16 +117,18 @@ public final class LoginRateLimiter {
         }
 
         /**
-         * Returns whether the password may be checked now. If so, the attempt counts as a guess for the account and address
+         * Completes with whether the password may be checked. If so, the attempt counts as a guess for the account and address
          * until {@link #finish}, so parallel attempts cannot exceed that limit. Otherwise the caller must {@link #refuse} the
-         * login, unless it has a correct generated password.
+         * login, unless it has a correct generated password. See {@link RunningChecks#start}.
          */
-        public boolean tryAcquire() {
-            reached = acquire();
-            return reached == null;
+        public CompletionStage<Boolean> acquire() {
+            return running.start(pair, () -> {
+                reached = charge();
+                return reached == null;
+            });
         }
 
-        private @Nullable Scope acquire() {
+        private @Nullable Scope charge() {
             if (!addresses.admits(address, 1 + reservedForOthers()) || (edge != null && !edges.admits(edge, 1))) {
                 return Scope.ADDRESS;
             }
@@ -156,14 +160,14 @@ public final class LoginRateLimiter {
         }
 
         /**
-         * Pays for deriving the key of what may be a generated password, after {@link #tryAcquire} has failed. Returns null if
+         * Pays for deriving the key of what may be a generated password, after {@link #acquire} has failed. Returns null if
          * the password must not be checked. The caller refunds the reservation for a correct password.
          */
         public KeyedRateLimiter.@Nullable Reservation reserveCheck() {
             return reached == Scope.REPETITION ? null : checks.reserve(address);
         }
 
-        /** Records that the login is refused because {@link #tryAcquire} has failed. */
+        /** Records that the login is refused because {@link #acquire} has failed. */
         public void refuse() {
             if (reached == Scope.ADDRESS) {
                 refusedAddresses.increment();
@@ -193,6 +197,7 @@ public final class LoginRateLimiter {
             } else {
                 pairs.refund(pair, 1);
             }
+            running.finish(pair);
         }
 
         /** Records a wrong password, and returns whether it counts as a guess. */

@@ -62,12 +62,19 @@ final class PlainExchange implements SaslExchange {
             return failed(LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
         LoginRateLimiter.Attempt attempt = attempts.begin(channel.peer(), channel.edge(), jid, password);
-        CompletionStage<PasswordVerdict> checked = attempt.tryAcquire()
-                ? check.check(jid, password)
-                        .whenComplete((verdict, failure) ->
-                                attempt.finish(failure == null ? verdict.refusal() : LoginRefusal.UNAVAILABLE))
-                : checkAtLimit(attempt, jid, password);
+        CompletionStage<PasswordVerdict> checked = attempt.acquire()
+                .thenCompose(acquired ->
+                        acquired ? checkAndCount(attempt, jid, password) : checkAtLimit(attempt, jid, password));
         return checked.thenApply(verdict -> outcome(username, verdict)).exceptionally(failure -> busy(jid, failure));
+    }
+
+    /** Other logins may wait for this one, so it must finish even if the check throws. */
+    private CompletionStage<PasswordVerdict> checkAndCount(
+            LoginRateLimiter.Attempt attempt, String jid, String password) {
+        return CompletableFuture.completedFuture(password)
+                .thenCompose(given -> check.check(jid, given))
+                .whenComplete((verdict, failure) ->
+                        attempt.finish(failure == null ? verdict.refusal() : LoginRefusal.UNAVAILABLE));
     }
 
     /** Accepts only a generated password, which cannot be guessed. */

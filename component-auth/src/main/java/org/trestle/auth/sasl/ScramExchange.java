@@ -31,18 +31,16 @@ final class ScramExchange implements SaslExchange {
 
     @Override
     public CompletionStage<SaslStep> respond(byte[] response) {
-        return CompletableFuture.completedFuture(step(response));
-    }
-
-    private SaslStep step(byte[] response) {
         if (awaited == Awaited.INITIAL && response.length == 0) {
             awaited = Awaited.FIRST;
-            return new SaslStep.Challenge(new byte[0]);
+            return CompletableFuture.completedFuture(new SaslStep.Challenge(new byte[0]));
         }
         return switch (awaited) {
-            case INITIAL, FIRST -> answer(server.first(response));
+            case INITIAL, FIRST -> CompletableFuture.completedFuture(answer(server.first(response)));
             case LAST -> last(response);
-            case NOTHING -> new SaslStep.Failure(LoginRefusal.MALFORMED, "this exchange is over; begin a new one");
+            case NOTHING ->
+                CompletableFuture.completedFuture(
+                        new SaslStep.Failure(LoginRefusal.MALFORMED, "this exchange is over; begin a new one"));
         };
     }
 
@@ -50,19 +48,34 @@ final class ScramExchange implements SaslExchange {
      * Handles the client-final-message. The rate limit applies here, because only this step tells a peer whether its
      * password is correct. A generated password cannot be guessed, so it passes at the limit too.
      */
-    private SaslStep last(byte[] response) {
+    private CompletionStage<SaslStep> last(byte[] response) {
         LoginRateLimiter.Attempt attempt = attempts.begin(channel.peer(), channel.edge(), jid, null);
-        if (!attempt.tryAcquire()) {
-            if (server.lastIfGenerated(response) instanceof ScramReply.Proven proven) {
-                return answer(proven);
+        awaited = Awaited.NOTHING;
+        return attempt.acquire().handle((acquired, tooMany) -> {
+            if (tooMany != null) {
+                return new SaslStep.Failure(LoginRefusal.UNAVAILABLE, "the server is busy; try again in a moment", jid);
             }
-            attempt.refuse();
-            awaited = Awaited.NOTHING;
-            return SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid);
+            return acquired ? checkAndCount(attempt, response) : checkAtLimit(attempt, response);
+        });
+    }
+
+    private SaslStep checkAndCount(LoginRateLimiter.Attempt attempt, byte[] response) {
+        LoginRefusal refusal = LoginRefusal.UNAVAILABLE;
+        try {
+            ScramReply reply = server.last(response);
+            refusal = reply instanceof ScramReply.Refused refused ? refused.cause() : null;
+            return answer(reply);
+        } finally {
+            attempt.finish(refusal);
         }
-        ScramReply reply = server.last(response);
-        attempt.finish(reply instanceof ScramReply.Refused refused ? refused.cause() : null);
-        return answer(reply);
+    }
+
+    private SaslStep checkAtLimit(LoginRateLimiter.Attempt attempt, byte[] response) {
+        if (server.lastIfGenerated(response) instanceof ScramReply.Proven proven) {
+            return answer(proven);
+        }
+        attempt.refuse();
+        return SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid);
     }
 
     private SaslStep answer(ScramReply reply) {

@@ -8,10 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class LoginRateLimiterTest {
     private static final AttemptLimits LIMITS = new AttemptLimits(
@@ -132,12 +137,12 @@ final class LoginRateLimiterTest {
                 String jid = "user" + random.nextInt(1 + seed * seed);
                 String password = "guess" + random.nextInt(1 + second / 20);
                 LoginRateLimiter.Attempt guess = limiter.begin(null, null, jid, random.nextBoolean() ? password : null);
-                if (guess.tryAcquire()) {
+                if (guess.acquire().toCompletableFuture().getNow(false)) {
                     guess.finish(LoginRefusal.WRONG_PASSWORD);
                     checked.add(jid + " " + password);
                 }
                 LoginRateLimiter.Attempt own = limiter.begin(null, null, ALICE, password);
-                if (own.tryAcquire()) {
+                if (own.acquire().toCompletableFuture().getNow(false)) {
                     own.finish(null);
                 }
                 assertTrue(checked.size() <= 50 + second / 10, "seed " + seed);
@@ -185,7 +190,7 @@ final class LoginRateLimiterTest {
     }
 
     private static boolean admits(LoginRateLimiter.Attempt attempt) {
-        boolean admitted = attempt.tryAcquire();
+        boolean admitted = attempt.acquire().toCompletableFuture().getNow(false);
         if (!admitted) {
             attempt.refuse();
         }
@@ -209,9 +214,41 @@ final class LoginRateLimiterTest {
             attempt.finish(LoginRefusal.WRONG_PASSWORD);
         }
 
-        assertFalse(limiter.begin(last, "stolen", "bob@example.com", null).tryAcquire());
-        assertTrue(limiter.begin(last, "other", "bob@example.com", null).tryAcquire());
+        assertFalse(limiter.begin(last, "stolen", "bob@example.com", null)
+                .acquire()
+                .toCompletableFuture()
+                .getNow(false));
+        assertTrue(limiter.begin(last, "other", "bob@example.com", null)
+                .acquire()
+                .toCompletableFuture()
+                .getNow(false));
         assertTrue(limiter.begin(InetAddress.getByName("10.0.0.1"), null, "bob@example.com", null)
-                .tryAcquire());
+                .acquire()
+                .toCompletableFuture()
+                .getNow(false));
+    }
+
+    @ParameterizedTest
+    @CsvSource({", 1000", "WRONG_PASSWORD, 0"})
+    void simultaneousLoginsWaitForTheRunningChecks(LoginRefusal result, int admitted) {
+        List<LoginRateLimiter.Attempt> running =
+                List.of(attempt("192.0.2.7", ALICE), attempt("192.0.2.7", ALICE), attempt("192.0.2.7", ALICE));
+        running.forEach(each -> assertTrue(admits(each)));
+        List<Boolean> decisions = new ArrayList<>();
+        for (int i = 0; i < 1000; i++) {
+            LoginRateLimiter.Attempt next = attempt("192.0.2.7", ALICE);
+            next.acquire().thenAccept(acquired -> {
+                decisions.add(acquired);
+                if (acquired) {
+                    next.finish(result);
+                }
+            });
+        }
+        assertEquals(List.of(), decisions);
+        assertTrue(attempt("192.0.2.7", ALICE).acquire().toCompletableFuture().isCompletedExceptionally());
+
+        running.forEach(each -> each.finish(result));
+        assertEquals(1000, decisions.size());
+        assertEquals(admitted, Collections.frequency(decisions, true));
     }
 }
