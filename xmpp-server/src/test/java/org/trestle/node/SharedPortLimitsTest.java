@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -13,7 +12,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
-import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -135,13 +133,12 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     }
 
     @Test
-    void tlsIsRefusedWithAnAlertOrWaitsForItsTurn() throws Exception {
+    void tlsIsResetOrWaitsForItsTurn() throws Exception {
         BusyGate busy = new BusyGate();
         open(address -> false, ProtocolDetectionLimits.DEFAULT.withGate(busy.gate));
         busy.fill(group.next());
         try (WireClient refused = client()) {
-            SSLException alert = assertThrows(SSLException.class, () -> refused.startTls("xmpp-client"));
-            assertTrue(alert.getMessage().contains("internal_error"), alert.getMessage());
+            assertThrows(SocketException.class, () -> refused.startTls("xmpp-client"));
         }
         assertEquals(1, count("overloaded"));
 

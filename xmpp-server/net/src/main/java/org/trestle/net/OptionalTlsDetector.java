@@ -12,7 +12,6 @@ import java.util.function.Supplier;
  * 5.1) and never starts text.
  */
 public final class OptionalTlsDetector extends ChannelInboundHandlerAdapter {
-    private static final byte TLS_HANDSHAKE = 0x16;
 
     private final Supplier<SslHandler> tls;
     private final Consumer<ChannelHandlerContext> plain;
@@ -29,12 +28,13 @@ public final class OptionalTlsDetector extends ChannelInboundHandlerAdapter {
             in.release();
             return;
         }
-        if (message instanceof ByteBuf in && in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
+        if (message instanceof ByteBuf in && in.getByte(in.readerIndex()) == TlsRefusal.HANDSHAKE_RECORD) {
             context.pipeline().addAfter(context.name(), "tls", tls.get());
+            context.pipeline().remove(this);
         } else {
+            context.pipeline().remove(this);
             plain.accept(context);
         }
-        context.pipeline().remove(this);
         context.fireChannelRead(message);
     }
 }

@@ -508,6 +508,7 @@ public final class StreamLifecycleHandler implements XmppStream {
         if (hasEnded()) {
             return;
         }
+
         if (error != null) {
             counters.count(Event.STREAM_ERROR);
             LOG.debug("stream error sent: peer={} error={}", peer(), error);
@@ -517,10 +518,10 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     /**
      * Ends the stream because this node is fenced or stopping. If the peer {@linkplain StreamProtocolHandler#mayResume may be about
-     * to resume} a session, the connection is closed without a stream error.
+     * to resume} a session or be in a TLS handshake, the connection is closed without a stream error.
      */
     void shutDown(StreamError error) {
-        if (!hasEnded() && protocol.mayResume()) {
+        if (!hasEnded() && (protocol.mayResume() || transport.mayBeInTlsHandshake())) {
             transport.abort();
         } else {
             close(error);

@@ -23,6 +23,11 @@ public interface StreamTransport {
     /** Returns the peer, as reported by a trusted proxy if there is one. */
     ConnectionPeer peer();
 
+    /** Returns whether the peer may be in a TLS handshake, so that it could not read a stream error. */
+    default boolean mayBeInTlsHandshake() {
+        return false;
+    }
+
     /** Returns the TLS state of the connection. */
     TransportSecurity security();
 

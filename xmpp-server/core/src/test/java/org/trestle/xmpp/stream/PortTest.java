@@ -269,7 +269,9 @@ final class PortTest {
                     three.send(WireClient.OPEN).until("</stream:features>");
                     assertEquals("", idle.rest(), "the idle connection was displaced");
                     try (WireClient four = connect()) {
-                        assertTrue(four.rest().contains("<resource-constraint"), "handshakes in progress are kept");
+                        assertTrue(
+                                four.send(WireClient.OPEN).rest().contains("<resource-constraint"),
+                                "handshakes in progress are kept");
                     }
                     assertEquals(1, clients().endpoint().arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
                 }
@@ -284,13 +286,12 @@ final class PortTest {
     }
 
     @Test
-    void directTlsIsRefusedWithAnAlertOrWaitsForItsTurn() throws Exception {
+    void directTlsIsResetOrWaitsForItsTurn() throws Exception {
         BusyGate busy = new BusyGate();
         try (WireClient refused = client(new ClientSettings(true, 3, StreamLimits.DEFAULT, busy.gate))) {
             awaitArrivals(1);
             busy.fill(GROUP.next());
-            SSLException alert = assertThrows(SSLException.class, () -> refused.startTls("xmpp-client"));
-            assertTrue(alert.getMessage().contains("internal_error"), alert.getMessage());
+            assertThrows(SocketException.class, () -> refused.startTls("xmpp-client"));
         }
         busy.emptyQueue();
         try (WireClient queued = connect()) {
@@ -309,7 +310,7 @@ final class PortTest {
         try (WireClient one = client(settings)) {
             one.login("juliet", "balcony");
             try (WireClient two = connect()) {
-                assertTrue(two.rest().contains("<resource-constraint"));
+                assertTrue(two.send(WireClient.OPEN).rest().contains("<resource-constraint"));
             }
             assertEquals(1, clients().endpoint().arrivals().total(ListenerConnectionLimiter.Event.REFUSED_FULL));
             assertEquals(1, clients().endpoint().connections());
@@ -495,6 +496,45 @@ final class PortTest {
                             .read());
             honest.startTls("xmpp-client");
             honest.login("juliet", "honest");
+        }
+    }
+
+    @Test
+    void aFullPortSendsNoTextIntoAHandshake() throws Exception {
+        ClientSettings settings =
+                new ClientSettings(false, 3, limits(1, 10, Duration.ofSeconds(10), Duration.ofSeconds(30)));
+        try (WireClient one = client(settings)) {
+            one.login("juliet", "balcony");
+            try (WireClient two = connect()) {
+                assertEquals(-1, firstByte(two.send("\u0016\u0003\u0001")));
+            }
+        }
+    }
+
+    @Test
+    void aFencedNodeSendsNoTextToAComponentThatMayBeginWithTls() throws Exception {
+        TcpXmppStreamAcceptor port = await(ComponentPortListener.open(
+                GROUP,
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                ComponentSettings.DEFAULT,
+                this::tls,
+                host));
+        try (WireClient silent = new WireClient(port.address());
+                WireClient started = new WireClient(port.address()).send("\u0016\u0003\u0001")) {
+            while (port.endpoint().connections() < 2) {
+                GROUP.submit(() -> {}).get();
+            }
+            await(port.close(GOODBYE));
+            assertEquals(-1, firstByte(silent));
+            assertEquals(-1, firstByte(started));
+        }
+    }
+
+    private static int firstByte(WireClient client) throws IOException {
+        try {
+            return client.socket().getInputStream().read();
+        } catch (SocketException reset) {
+            return -1;
         }
     }
 }

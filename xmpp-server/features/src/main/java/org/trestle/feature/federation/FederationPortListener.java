@@ -38,6 +38,7 @@ import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.OptionalTlsDetector;
 import org.trestle.net.ReopenableServerSocket;
+import org.trestle.net.TlsRefusal;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.PeerLogLimiter;
 import org.trestle.net.peer.ProxyProtocolHandler;
@@ -163,7 +164,7 @@ final class FederationPortListener {
      */
     void admit(Channel channel, ConnectionPeer peer) {
         ListenerConnectionLimiter.Ticket ticket =
-                accepting && channel.isActive() ? admission.admit(peer, channel::close) : null;
+                accepting && channel.isActive() ? admission.admit(peer, () -> TlsRefusal.close(channel)) : null;
         if (ticket == null) {
             channel.close();
             return;

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.TlsRefusal;
 import org.trestle.net.admission.LoginHandshakePermit;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.PortCounters.End;
@@ -102,6 +103,15 @@ final class PendingConnection {
     /** Closes the connection and counts the reason. Only the first reason is counted. */
     void end(End reason) {
         end(reason.tag(), Unpooled.EMPTY_BUFFER);
+    }
+
+    /** Refuses a ClientHello for which the node has no capacity. */
+    void refuseTls() {
+        if (!ended) {
+            ended = true;
+            portState.counters().count(End.OVERLOADED.tag());
+            TlsRefusal.reset(channel);
+        }
     }
 
     /** Sends these final bytes and closes the connection. */

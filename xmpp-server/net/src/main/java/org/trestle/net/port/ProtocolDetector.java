@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.net.admission.TlsRefusal;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.PortCounters.End;
@@ -105,7 +104,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 .thenAccept(granted -> {
                     if (!granted) {
                         phase = Phase.OVER;
-                        connection.end(End.OVERLOADED.tag(), TlsRefusal.alert());
+                        connection.refuseTls();
                     } else if (ctx.channel().isActive()) {
                         ctx.channel().config().setAutoRead(true);
                         startTls(ctx, service);

@@ -3,10 +3,11 @@ package org.trestle.xmpp.stream.c2s;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.admission.TlsRefusal;
+import org.trestle.net.TlsRefusal;
 
 /**
  * Delays the ClientHello of a direct TLS connection (XEP-0368) until the node's limit on concurrent handshakes admits
@@ -35,6 +36,8 @@ final class DirectTlsHandshakeThrottle extends ChannelInboundHandlerAdapter {
             context.fireChannelRead(in);
         } else {
             held = in;
+            // Whatever closes the connection during the wait must reset it.
+            context.channel().config().setOption(ChannelOption.SO_LINGER, 0);
             context.channel().config().setAutoRead(false);
             request.get().thenAccept(granted -> decided(context, granted));
         }
@@ -42,15 +45,15 @@ final class DirectTlsHandshakeThrottle extends ChannelInboundHandlerAdapter {
 
     private void decided(ChannelHandlerContext context, boolean granted) {
         ByteBuf hello = held;
-        if (hello == null) {
+        if (hello == null || !context.channel().isOpen()) {
             return;
         }
         if (!granted) {
-            context.writeAndFlush(TlsRefusal.alert());
-            context.close();
+            TlsRefusal.reset(context.channel());
             return;
         }
         held = null;
+        context.channel().config().setOption(ChannelOption.SO_LINGER, -1);
         context.channel().config().setAutoRead(true);
         context.pipeline().remove(this);
         context.fireChannelRead(hello);

@@ -13,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.TlsRefusal;
 import org.trestle.net.WriteFailures;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
@@ -229,7 +230,7 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
 
     @Override
     public final void abort() {
-        context().close();
+        TlsRefusal.close(context().channel());
     }
 
     @Override

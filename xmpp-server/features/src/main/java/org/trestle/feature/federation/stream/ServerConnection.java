@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
+import org.trestle.net.TlsRefusal;
 import org.trestle.net.WriteFailures;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
@@ -387,6 +388,10 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         outputClosed = true;
+        if (TlsRefusal.mayBeInHandshake(channel)) {
+            TlsRefusal.close(channel);
+            return;
+        }
         output.xml((headerSent ? "" : ServerStreamElements.header(null, null, StreamLevelXmlBuilder.newId()))
                 + (error == null ? "" : StreamLevelXmlBuilder.error(error))
                 + StreamLevelXmlBuilder.END);

@@ -5,13 +5,14 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import org.trestle.net.TlsRefusal;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
-import org.trestle.net.admission.TlsRefusal;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.ServerHeader;
@@ -39,7 +40,6 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
     private final ProxyProtocol proxies;
     private final ByteBuffer input = ByteBuffer.allocateDirect(MAX_FIRST_BYTES);
     private final ByteBuffer stream = ByteBuffer.allocateDirect(STREAM.length).put(STREAM);
-    private final ByteBuffer alert;
 
     /**
      * The number of connections that were not refused in the current batch of accepted connections;
@@ -54,8 +54,6 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
     OverloadRefusalHandler(ConcurrentHandshakeLimiter gate, ProxyProtocol proxies) {
         this.proxies = proxies;
         this.gate = gate;
-        ByteBuf bytes = TlsRefusal.alert();
-        this.alert = ByteBuffer.allocateDirect(bytes.readableBytes()).put(bytes.nioBuffer());
     }
 
     /**
@@ -67,9 +65,9 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
-        if (accepted instanceof UnixChannel client && isOverLimit(ConnectionPeer.of(client))) {
-            refuse(client, client.fd());
-        } else {
+        if (!(accepted instanceof UnixChannel client
+                && isOverLimit(ConnectionPeer.of(client))
+                && refuse(client, client.fd()))) {
             passed++;
             context.fireChannelRead(accepted);
         }
@@ -90,17 +88,23 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
         context.fireChannelReadComplete();
     }
 
-    private void refuse(Channel client, FileDescriptor socket) {
+    /** Returns false if the client has sent nothing yet, so that its protocol is unknown. Its stream then decides. */
+    private boolean refuse(Channel client, FileDescriptor socket) {
         try {
             // Read the client's first bytes. They show whether it speaks TLS, and closing a socket with unread input
             // would reset the connection before the client has seen the error.
-            boolean tls = socket.read(input, 0, MAX_FIRST_BYTES) > 0 && input.get(0) == TlsRefusal.HANDSHAKE_RECORD;
-            ByteBuffer answer = tls ? alert : stream;
-            socket.write(answer, 0, answer.capacity());
+            if (socket.read(input, 0, MAX_FIRST_BYTES) == 0) {
+                return false;
+            }
+            if (input.get(0) == TlsRefusal.HANDSHAKE_RECORD) {
+                client.config().setOption(ChannelOption.SO_LINGER, 0);
+            } else {
+                socket.write(stream, 0, stream.capacity());
+            }
         } catch (IOException failure) {
             // The client has already left.
-        } finally {
-            client.unsafe().closeForcibly();
         }
+        client.unsafe().closeForcibly();
+        return true;
     }
 }

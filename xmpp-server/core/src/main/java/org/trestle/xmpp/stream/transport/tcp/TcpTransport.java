@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.TlsRefusal;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Token;
@@ -123,6 +124,11 @@ public final class TcpTransport extends ChannelStreamTransport {
     @Override
     public TransportSecurity security() {
         return security;
+    }
+
+    @Override
+    public boolean mayBeInTlsHandshake() {
+        return TlsRefusal.mayBeInHandshake(context().channel());
     }
 
     @Override

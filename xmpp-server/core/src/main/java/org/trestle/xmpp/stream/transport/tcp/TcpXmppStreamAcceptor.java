@@ -22,6 +22,7 @@ import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.PlacingLoopGroup;
 import org.trestle.net.ReopenableServerSocket;
+import org.trestle.net.TlsRefusal;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
@@ -132,6 +133,7 @@ public final class TcpXmppStreamAcceptor {
         private final StreamLimits limits;
         private final Supplier<SslContext> tls;
         private final Connections connections;
+        private final FirstByteRefusalHandler refusals = new FirstByteRefusalHandler();
 
         public Initializer(StreamLimits limits, Supplier<SslContext> tls, Connections connections) {
             this.endpoint = new PerPortStreamRegistry(
@@ -174,12 +176,10 @@ public final class TcpXmppStreamAcceptor {
 
         private void enter(Connection connection) {
             Channel channel = connection.channel();
-            ListenerConnectionLimiter.Ticket ticket = endpoint.admit(connection.peer(), channel::close);
+            ListenerConnectionLimiter.Ticket ticket =
+                    endpoint.admit(connection.peer(), () -> TlsRefusal.close(channel));
             if (ticket == null) {
-                if (connections.gate() != null) {
-                    channel.writeAndFlush(OverloadRefusalHandler.stream());
-                }
-                channel.close();
+                refuse(connection);
                 return;
             }
             StreamLifecycleHandler stream =
@@ -188,6 +188,18 @@ public final class TcpXmppStreamAcceptor {
             if (!endpoint.add(stream)) {
                 // The port was closed concurrently, and the closing thread may have missed this connection.
                 channel.close();
+            }
+        }
+
+        private void refuse(Connection connection) {
+            Channel channel = connection.channel();
+            if (connections.gate() == null) {
+                channel.close();
+            } else if (connection.protocolDetected()) {
+                channel.writeAndFlush(OverloadRefusalHandler.stream());
+                channel.close();
+            } else {
+                refusals.refuse(channel);
             }
         }
 
