@@ -195,10 +195,6 @@ public final class Allocation {
                 new AllocationView.Counts(packetsToPeer, bytesToPeer, packetsToClient, bytesToClient, packetsDropped));
     }
 
-    String username() {
-        return user.username();
-    }
-
     @Override
     public String toString() {
         return "Allocation[" + id + ", " + user.username() + "]";

@@ -164,7 +164,7 @@ final class MediaForwarder {
             permission.isDenialReported = true;
             events.refused(
                     allocation.leg.fiveTuple(),
-                    allocation.username(),
+                    allocation.user().username(),
                     RelayRefusal.PEER_FORBIDDEN,
                     address.address() + ": " + denial);
         }
