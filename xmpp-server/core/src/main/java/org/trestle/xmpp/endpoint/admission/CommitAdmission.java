@@ -2,6 +2,8 @@ package org.trestle.xmpp.endpoint.admission;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
@@ -17,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * stream pays after its stanza was handled, so a quiet user's stanza never waits. While the {@link CommitWindow} is full,
  * the stream then awaits its next turn.
  *
- * <p>Turns follow start-time fair queuing. Each stream has a virtual time that advances with its work, and the stream
- * with the lowest one goes next. Bindings, resumptions and the cluster's own commands need no turn. Thread-safe.
+ * <p>Turns follow start-time fair queuing. Each sender has a virtual time that advances with its work, and the stream
+ * that has paused at the lowest one goes next. All streams of a user on this node count as one sender.
+ * Bindings, resumptions and the cluster's own commands need no turn. Thread-safe.
  */
 public final class CommitAdmission {
     /** The kinds of stream, by the virtual time that one unit of their work takes. */
@@ -57,6 +60,10 @@ public final class CommitAdmission {
     private final OverloadReporter reporter;
     private final Queue<Share> paused = new PriorityQueue<>(
             Comparator.comparingLong((Share share) -> share.time).thenComparingLong(share -> share.arrival));
+
+    /** The clocks of the users who have had to take turns recently. */
+    private final Map<String, SenderClock> users = new HashMap<>();
+
     private long virtualTime = HEAD_START;
     private long arrivals;
     private long arrivalsAtTick;
@@ -80,9 +87,15 @@ public final class CommitAdmission {
         return Math.min(MAX_STANZA_UNITS, 1 + payloadBytes / BYTES_PER_UNIT);
     }
 
-    /** Creates the share of a stream. It needs no closing. {@code name} appears in the log. */
+    /** Creates the share of a stream. It needs no closing. {@code name} identifies a user, and appears in the log. */
     public Share newShare(String name, Weight weight, Executor loop) {
         return new Share(name, weight, loop);
+    }
+
+    /** A sender's virtual time, and its work since it was last quiet. */
+    private static final class SenderClock {
+        long time;
+        long contendedUnits;
     }
 
     /** One stream's part of the window. */
@@ -92,7 +105,7 @@ public final class CommitAdmission {
         private final Executor loop;
         private long time;
         private long arrival;
-        private long contendedUnits;
+        private SenderClock sender = new SenderClock();
         private int turnUnits;
         private @Nullable CompletableFuture<Void> turn;
 
@@ -151,12 +164,16 @@ public final class CommitAdmission {
                         || (weight == Weight.CALL_CONTROL && callControlInFlight <= window.size() / 2)) {
                     return null;
                 }
-                if (time <= virtualTime - HEAD_START) {
-                    time = virtualTime - HEAD_START;
-                    contendedUnits = 0;
+                if (weight == Weight.USER) {
+                    sender = users.computeIfAbsent(name, user -> new SenderClock());
                 }
-                time += (long) units * weight.timePerUnit;
-                contendedUnits += units;
+                if (isQuiet(sender)) {
+                    sender.time = virtualTime - HEAD_START;
+                    sender.contendedUnits = 0;
+                }
+                sender.time += (long) units * weight.timePerUnit;
+                sender.contendedUnits += units;
+                time = sender.time;
                 turnUnits -= units;
                 if (turnUnits > 0) {
                     return null;
@@ -194,6 +211,10 @@ public final class CommitAdmission {
         }
     }
 
+    private boolean isQuiet(SenderClock sender) {
+        return sender.time <= virtualTime - HEAD_START;
+    }
+
     private void grantTurns() {
         while (!paused.isEmpty()) {
             boolean hasRoom = inFlight + reserved < window.size();
@@ -220,7 +241,7 @@ public final class CommitAdmission {
         OverloadReporter.Sample sample;
         synchronized (lock) {
             String heaviest = paused.stream()
-                    .max(Comparator.comparingLong(share -> share.contendedUnits))
+                    .max(Comparator.comparingLong(share -> share.sender.contendedUnits))
                     .map(share -> share.name)
                     .orElse("");
             sample = new OverloadReporter.Sample(paused.size(), heaviest, window.size(), hasFinishedSinceTick);
@@ -229,6 +250,7 @@ public final class CommitAdmission {
                 virtualTime += HEAD_START; // Otherwise a stream that was busy once would be last in the next overload.
             }
             arrivalsAtTick = arrivals;
+            users.values().removeIf(this::isQuiet);
         }
         reporter.record(sample);
     }

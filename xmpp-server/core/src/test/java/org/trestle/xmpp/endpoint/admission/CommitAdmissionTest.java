@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,7 +46,11 @@ final class CommitAdmissionTest {
         int committed;
 
         Sender(int node, Weight weight, double rate) {
-            this.share = nodes.get(node).newShare("sender", weight, loop::add);
+            this("sender" + senders.size(), node, weight, rate);
+        }
+
+        Sender(String name, int node, Weight weight, double rate) {
+            this.share = nodes.get(node).newShare(name, weight, loop::add);
             this.rate = rate;
             senders.add(this);
         }
@@ -150,6 +155,22 @@ final class CommitAdmissionTest {
         run(10);
 
         assertEquals(1, (double) heavier.committed / heavy.committed, 0.05);
+    }
+
+    @Test
+    void anAccountGetsOneShareHoweverManySessionsItHas() {
+        List<Sender> sessions = Stream.generate(() -> new Sender("alice", 0, Weight.USER, CAPACITY / 4.0))
+                .limit(40)
+                .toList();
+        Sender other = new Sender(0, Weight.USER, CAPACITY);
+        run(30);
+        assertEquals(
+                1,
+                (double) sessions.stream()
+                                .mapToInt(session -> session.committed)
+                                .sum()
+                        / other.committed,
+                0.1);
     }
 
     @Test
