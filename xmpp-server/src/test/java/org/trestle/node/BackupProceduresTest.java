@@ -87,6 +87,18 @@ final class BackupProceduresTest {
     }
 
     @Test
+    void aBackupThatWasEncryptedWithTheHeaderOfAFileStillOpens() throws IOException {
+        terminal.typed = "# Ansible managed";
+        run(0, "backup snapshot old");
+        terminal.save("commented", terminal.typed + "\n" + BackupTerminal.PASSPHRASE);
+        terminal.save("header", terminal.typed);
+        assertFalse(run(0, "backup check night --password-file commented").contains("first line"));
+        assertContains("encrypted with the first line", run(0, "backup check old --password-file commented"));
+        assertContains("encrypted with the first line", run(0, "backup check old --password-file header"));
+        assertContains("only comments", run(1, "backup snapshot new --password-file header"));
+    }
+
+    @Test
     void aRollbackGivesAReusedNameItsOwnData() throws IOException {
         delete(SAM);
         add(SAM);

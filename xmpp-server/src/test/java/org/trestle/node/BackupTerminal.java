@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,8 @@ final class BackupTerminal implements Terminal {
     private final Map<String, byte[]> files = new HashMap<>();
     private final StringBuilder shown = new StringBuilder();
 
+    String typed = PASSPHRASE;
+
     /** Runs a command line, checks its exit code, and returns its output. */
     String run(CommandDispatcher commands, int exit, String line) throws IOException {
         shown.setLength(0);
@@ -30,6 +33,10 @@ final class BackupTerminal implements Terminal {
                 commands.run(new CommandLineInvocation("trestle", List.of(line.split(" "))), this),
                 shown::toString);
         return shown.toString();
+    }
+
+    void save(String name, String text) {
+        files.put(name, text.getBytes(StandardCharsets.UTF_8));
     }
 
     void rename(String from, String to) {
@@ -78,6 +85,6 @@ final class BackupTerminal implements Terminal {
 
     @Override
     public String secret(String prompt) {
-        return PASSPHRASE;
+        return typed;
     }
 }

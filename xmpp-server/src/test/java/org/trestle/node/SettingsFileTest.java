@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +23,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.runtime.console.ApiCommandCall;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -60,6 +63,7 @@ final class SettingsFileTest {
 
     @Test
     void aMistakeIsNamedWithItsLineBeforeAnythingChanges() throws IOException {
+        operator.save("vault", "$ANSIBLE_VAULT;1.1;AES256\n3631\n");
         String cases = """
                 regisration = true | did you mean
                 registration = maybe | true or false
@@ -84,7 +88,23 @@ final class SettingsFileTest {
                 spaces.a.call-id = "#" | the call ID must be
                 spaces.a.waiting-room = true | needs an owner
                 upload.file = 5G | at most 4 GiB
-                turn.lifetime = 10 | from 1m
+                turn.lifetime = 10s | from 1m
+                turn.lifetime = 86400 | needs a unit
+                turn.lifetime = "604800" | needs a unit
+                domain = example.org | line 1 has another value
+                call-bridges { "cb1" { secret.file = other } } | line 2 has another value
+                call-bridges.cb1 = null | line 2 has another value
+                spaces { a { call-id = 1 }, a { call-id = 2 } } | has another value
+                contact { abuse = ["xmpp:a"], abuse = ["xmpp:b"] } | has another value
+                groups { 'Sales' {} } | quotation marks
+                groups.“Sales”.roster = true | quotation marks
+                groups.C# developers {} | cut the name off
+                spaces.a.name = C# developers | cut the text off
+                spaces.a.name = Room #1 | cut the text off
+                groups.a.description = We use F# | cut the text off
+                motd = The "A" team | would be lost
+                operators.a { role = admin, password.file = vault } | still encrypted
+                operators.a { role = admin, password { env = VAULT, optional = true } } | still encrypted
                 space-branding.logo { file = secret } | PNG
                 include "secret" | cannot include
                 include required(file("secret")) | cannot include
@@ -103,6 +123,73 @@ final class SettingsFileTest {
         assertTrue(refusal("a = [" + "1,".repeat(1_000_000) + "]").contains("split it"));
         assertTrue(refusal("a {".repeat(50_000)).contains("too deeply"));
         assertTrue(refusal("archive = 2\nregistration = 3").matches("(?s).*line 1: .*\n.*line 2: .*2 mistakes.*"));
+    }
+
+    @Test
+    void aFileWithOnlyOneReadingIsAccepted() throws IOException {
+        operator.apply(node, """
+                domain = example.com# the primary one
+                domain = "example.com"
+                spaces { a { name = Sales # of Europe
+                  call-id = 1# short
+                } }
+                spaces { a { guests = false, owner = None }, b.name = "C#"#1
+                }
+                groups { Bob's team { description = none }, "'x'" {} }
+                turn.lifetime = 7200000
+                """, "");
+        String export = operator.run(node, "settings export");
+        for (String part : List.of(
+                "name = \"Sales\"", "name = \"C#\"", "\"Bob's team\" {\n    description = null", "\"'x'\"", "\"2h\"")) {
+            assertTrue(export.contains(part), part + export);
+        }
+    }
+
+    @Test
+    void generatedNamesSurviveAnExport() throws IOException {
+        List<String> words = List.of(
+                "None", "none", "NONE", "null", "true", "off", "default", "include", "007", "1.10", "1e3", "-",
+                "--force", "C#", "//", "'a'", "“b”", "\"", "\\", "${x}", "{{y}}", "a.b", "a,b", "=", ";", "[", "会议",
+                "🙂", "İß");
+        Random random = new Random(Long.getLong("trestle.seed", 1));
+        operator.run(node, "xmpp domain example.com");
+        for (int i = 0; i < 100; i++) {
+            String name = i < words.size()
+                    ? words.get(i)
+                    : random.ints(3, 0, words.size())
+                            .mapToObj(words::get)
+                            .collect(Collectors.joining(random.nextBoolean() ? " " : ""));
+            String address = name.matches("[a-z0-9][a-z0-9.]*") ? name : "s" + i;
+            fake.spaces()
+                    .spaces()
+                    .add(
+                            Map.of(
+                                    MeetingSpaceField.NAME,
+                                    name,
+                                    MeetingSpaceField.URI,
+                                    address,
+                                    MeetingSpaceField.CALL_ID,
+                                    address),
+                            MeetingSpaceStore.Generate.NOTHING)
+                    .toCompletableFuture()
+                    .join();
+            String group = name.matches("(?i)none|-.*|.*[/,\"\\\\].*") ? "g" + i : name;
+            assertDoesNotThrow(
+                    () -> ApiCommandCall.run(
+                            node.find(List.of("xmpp", "group", "add")),
+                            Map.of("group", List.of(group), "description", List.of(name)),
+                            null,
+                            ConsoleCommand.Permission.CHANGE),
+                    group);
+        }
+        String export = operator.run(node, "settings export");
+        assertFalse(operator.apply(node, export, " --prune"));
+        start();
+        operator.apply(node, export, "");
+        assertEquals(export, operator.run(node, "settings export"));
+        operator.apply(node, export.replaceAll("(?m)^( +(name|description) = ).*", "$1other"), "");
+        operator.apply(node, export, "");
+        assertEquals(export, operator.run(node, "settings export"));
     }
 
     @Test

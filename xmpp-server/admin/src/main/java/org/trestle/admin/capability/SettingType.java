@@ -53,6 +53,8 @@ public record SettingType(
         CONTENT,
         /** An export has a reference in place of the value, and the stored value is never passed to a command. */
         HIDDEN,
+        /** The value is a title or a description, which may consist of any words. */
+        PROSE,
         /** A new entry needs the value. */
         REQUIRED,
         /** No two entries have the same value. */
@@ -98,11 +100,13 @@ public record SettingType(
     /** Returns the type of a text that is stored exactly as it is written. */
     public static SettingType text(int maxChars) {
         return of("text", text -> {
-            if (text.length() > maxChars || !XmlWriter.isLegal(text)) {
-                throw new ConsoleException("it may have at most " + maxChars + " characters, and no control character");
-            }
-            return text;
-        });
+                    if (text.length() > maxChars || !XmlWriter.isLegal(text)) {
+                        throw new ConsoleException(
+                                "it may have at most " + maxChars + " characters, and no control character");
+                    }
+                    return text;
+                })
+                .with(Trait.PROSE);
     }
 
     public static SettingType number(int min, int max) {
@@ -131,11 +135,32 @@ public record SettingType(
     }
 
     private static Duration duration(String text, Duration max) throws ConsoleException {
+        if (text.chars().noneMatch(Character::isLetter) && !isEvidentlyMillis(text, max)) {
+            throw new ConsoleException("a duration needs a unit, as in 90s, 10m, 12h or 7d");
+        }
         try {
             return LenientValueParser.duration(text);
         } catch (ConfigException severalUnits) {
             return TimeArgument.parseDuration(text, max);
         }
+    }
+
+    /** HOCON reads a bare number as milliseconds. Its author meant that if it is whole minutes, and too large for seconds. */
+    private static boolean isEvidentlyMillis(String text, Duration max) {
+        return text.matches("[0-9]{1,18}")
+                && Long.parseLong(text) > max.toSeconds()
+                && Long.parseLong(text) % Duration.ofMinutes(1).toMillis() == 0;
+    }
+
+    /** Returns whether a text in the file clears the setting. In prose, {@code None} is an ordinary word. */
+    public boolean isClearedBy(String text) {
+        return unset != null
+                && (text.isEmpty() || (is(Trait.PROSE) ? text.equals(unset) : text.equalsIgnoreCase(unset)));
+    }
+
+    /** Keeps a command from taking a text for the word that clears the setting. Commands strip a value only after that comparison. */
+    public String literal(String text) {
+        return text.equalsIgnoreCase(unset) ? " " + text : text;
     }
 
     public boolean is(Trait trait) {

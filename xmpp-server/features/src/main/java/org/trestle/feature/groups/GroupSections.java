@@ -53,6 +53,7 @@ public final class GroupSections {
                 .field(
                         "description",
                         SettingType.of("text", text -> checked(GroupStore::checkedDescription, text))
+                                .with(SettingType.Trait.PROSE)
                                 .orNone(),
                         each -> each.group().description())
                 .field("roster", FLAG, each -> each.group().sharedRoster())

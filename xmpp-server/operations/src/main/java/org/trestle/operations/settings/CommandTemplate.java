@@ -109,6 +109,6 @@ public record CommandTemplate(
         if (type.parser().equals(SettingType.FLAG.parser()) && parameter.type() != Usage.Type.FLAG) {
             return List.of(Boolean.parseBoolean(value.get(0)) ? "on" : "off");
         }
-        return parameter.repeated() ? value : List.of(String.join(",", value));
+        return parameter.repeated() ? value : List.of(type.literal(String.join(",", value)));
     }
 }

@@ -153,6 +153,8 @@ final class SettingsFileReader {
             for (HoconValue item : value.items()) {
                 mistakes.check(item.line(), path, () -> items.add(item(type, item)));
             }
+        } else if (value.members().keySet().equals(Set.of("text"))) {
+            items.add(item(type, value.members().values().iterator().next()));
         } else if (!isUnset(type, value)) {
             items.add(item(type, value));
         }
@@ -160,10 +162,7 @@ final class SettingsFileReader {
     }
 
     private static boolean isUnset(SettingType type, HoconValue value) {
-        return type.unset() != null
-                && !value.isSection()
-                && !value.isList()
-                && (value.text().isEmpty() || value.text().equalsIgnoreCase(type.unset()));
+        return !value.isSection() && !value.isList() && type.isClearedBy(value.text());
     }
 
     private static String item(SettingType type, HoconValue value) throws ConsoleException {
@@ -172,6 +171,12 @@ final class SettingsFileReader {
         }
         if (value.text().isEmpty()) {
             throw new ConsoleException("expected one value (" + type.description() + ")");
+        }
+        // The parser of any other type would refuse a value that has lost a part.
+        boolean acceptsAnyText = type.is(Trait.PROSE) || type.parser().equals(SettingType.TEXT.parser());
+        String ambiguity = acceptsAnyText ? value.ambiguity(type.is(Trait.PROSE)) : null;
+        if (ambiguity != null) {
+            throw new ConsoleException(ambiguity);
         }
         return type.parser().parse(value.text());
     }

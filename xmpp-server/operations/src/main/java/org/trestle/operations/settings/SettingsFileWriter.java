@@ -97,6 +97,9 @@ final class SettingsFileWriter {
         if (items.isEmpty()) {
             return "null";
         }
+        if (type.isClearedBy(items.get(0))) {
+            return "{ text = " + quoted(items.get(0)) + " }";
+        }
         return PLAIN_VALUE.matcher(items.get(0)).matches() ? items.get(0) : quoted(items.get(0));
     }
 

@@ -1,5 +1,7 @@
 package org.trestle.runtime.config;
 
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigUtil;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,8 @@ final class HoconSyntaxCheck {
     private static final Pattern SUBSTITUTION =
             Pattern.compile("\\$\\{\\??(\".*|[^.?$\\[\\]{:=,#\\\\][^$\\[\\]{:=,#\\\\]*(\\[])?(?<!\\.))}");
     private static final Pattern INCLUDE = Pattern.compile("include\\s+(\"|[a-z]+\\()");
+    private static final Pattern WRONGLY_QUOTED_NAME =
+            Pattern.compile("(^|\\.)['" + TYPOGRAPHIC_QUOTES + "].*['" + TYPOGRAPHIC_QUOTES + "]\\s*(\\.|$)");
     private static final int MAX_DEPTH = 64;
     private static final int MAX_DOTS_IN_NAME = 8;
     private static final char END = '\0';
@@ -47,6 +51,9 @@ final class HoconSyntaxCheck {
     private int at;
     private int depth;
 
+    /** The name whose value is being checked. The tree is filled only for a self-contained text. */
+    private HoconAssignment current = new HoconAssignment();
+
     /**
      * The position of the opening brace that most likely lacks its closing brace, or -1 if there is none.
      *
@@ -69,17 +76,19 @@ final class HoconSyntaxCheck {
      * @param text has only line feeds as line ends, and no NUL
      */
     static @Nullable SyntaxError firstError(String text) {
-        return firstError(text, false);
-    }
-
-    /** @param selfContained whether includes and substitutions are mistakes too */
-    static @Nullable SyntaxError firstError(String text, boolean selfContained) {
         try {
-            new HoconSyntaxCheck(text, selfContained).file();
+            new HoconSyntaxCheck(text, false).file();
             return null;
         } catch (SyntaxError syntaxError) {
             return syntaxError;
         }
+    }
+
+    /** Checks a text in which includes, substitutions and contradictory values are mistakes too, and returns its names. */
+    static HoconAssignment checkSelfContained(String text) throws SyntaxError {
+        HoconSyntaxCheck check = new HoconSyntaxCheck(text, true);
+        check.file();
+        return check.current;
     }
 
     private void file() throws SyntaxError {
@@ -132,7 +141,7 @@ final class HoconSyntaxCheck {
             value(start, -1);
             return;
         }
-        name();
+        String name = name();
         skipLines();
         if (selfContained && text.startsWith("+=", at)) {
             throw syntaxError(at, "+= is not available in this file; write the whole list");
@@ -150,10 +159,44 @@ final class HoconSyntaxCheck {
         if (endsValue()) {
             throw noValue(start);
         }
-        value(start, -1);
+        if (selfContained) {
+            recordedValue(start, name);
+        } else {
+            value(start, -1);
+        }
     }
 
-    private void name() throws SyntaxError {
+    /** Checks a value, and refuses it if it would silently replace an earlier one. Sections with different members merge. */
+    private void recordedValue(int option, String name) throws SyntaxError {
+        HoconAssignment outer = current;
+        try {
+            for (String part : ConfigUtil.splitPath(name)) {
+                assign(option, "", "");
+                current = current.member(part);
+            }
+            int start = at;
+            value(option, -1);
+            assign(
+                    option,
+                    text.charAt(start) == '{' ? "" : text.substring(start, at),
+                    startsComment() ? text.substring(at, Math.min(at + 2, text.length())) : "");
+        } catch (ConfigException invalid) {
+            throw syntaxError(option, "expected name = value, where the value is one text, list or section");
+        }
+        current = outer;
+    }
+
+    private void assign(int option, String value, String comment) throws SyntaxError {
+        int earlier = current.assign(option, value, comment);
+        if (earlier >= 0) {
+            throw syntaxError(
+                    option,
+                    "line " + line(earlier)
+                            + " has another value for the same setting; remove one of them, or rename a block that was copied");
+        }
+    }
+
+    private String name() throws SyntaxError {
         int start = at;
         if (peek() == ';' || text.startsWith("/*", at) || text.startsWith("--", at) || text.startsWith("<!--", at)) {
             throw syntaxError(at, "a comment must start with #");
@@ -168,19 +211,29 @@ final class HoconSyntaxCheck {
             throw syntaxError(at, "expected the name of an option, but found " + peek());
         }
         int dots = 0;
+        StringBuilder unquoted = new StringBuilder();
         while (peek() == '"' || isUnquoted()) {
             if (peek() == '"') {
                 quoted();
             } else if (selfContained && peek() == '.' && ++dots > MAX_DOTS_IN_NAME) {
                 throw syntaxError(start, "the name has too many dots; enclose it in double quotes");
             } else {
-                at++;
+                unquoted.append(text.charAt(at++));
             }
         }
         String name = text.substring(start, at).strip();
         if (name.startsWith(".") || name.endsWith(".") || (name.contains("..") && !name.contains("\""))) {
             throw syntaxError(start, "the name of the option has an extra dot");
         }
+        if (selfContained && WRONGLY_QUOTED_NAME.matcher(unquoted).find()) {
+            throw syntaxError(
+                    start, "the name is in single or typographic quotation marks, which would be part of it; use \"");
+        }
+        if (selfContained && peek() == '#' && Character.isLetterOrDigit(text.charAt(at - 1))) {
+            throw syntaxError(
+                    start, "# starts a comment and would cut the name off; enclose the name in double quotes");
+        }
+        return name;
     }
 
     /**
@@ -292,7 +345,10 @@ final class HoconSyntaxCheck {
             if (peek() == ',') {
                 throw syntaxError(at, "the list has an extra comma");
             }
+            HoconAssignment list = current;
+            current = new HoconAssignment();
             value(option, open);
+            current = list;
             skipLines();
             at += peek() == ',' ? 1 : 0;
         }

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.TextDecoder;
 
 /**
@@ -34,7 +35,10 @@ public final class HoconValue {
 
     private final ConfigValue value;
 
-    private HoconValue(ConfigValue value) {
+    private final HoconAssignment written;
+
+    private HoconValue(ConfigValue value, HoconAssignment written) {
+        this.written = written;
         this.value = value;
     }
 
@@ -44,15 +48,17 @@ public final class HoconValue {
         if (isTooLarge(text)) {
             throw new ConfigurationException(name + " has too many words and lines; split it into several files");
         }
-        HoconSyntaxCheck.SyntaxError mistake = HoconSyntaxCheck.firstError(text, true);
-        if (mistake != null) {
+        HoconAssignment written;
+        try {
+            written = HoconSyntaxCheck.checkSelfContained(text);
+        } catch (HoconSyntaxCheck.SyntaxError mistake) {
             throw new ConfigurationException(name + ", line " + mistake.line + ": " + mistake.getMessage());
         }
         try {
             ConfigParseOptions options =
                     ConfigParseOptions.defaults().setSyntax(ConfigSyntax.CONF).setIncluder(new RefusingIncluder());
             HoconValue root =
-                    new HoconValue(ConfigFactory.parseString(text, options).root());
+                    new HoconValue(ConfigFactory.parseString(text, options).root(), written);
             if (!TextDecoder.isFullyDecoded(text)) {
                 root.requireDecoded(name, "");
             }
@@ -106,7 +112,8 @@ public final class HoconValue {
                     .sorted(Map.Entry.<String, ConfigValue>comparingByValue(Comparator.comparingInt(
                                     each -> each.origin().lineNumber()))
                             .thenComparing(Map.Entry.comparingByKey()))
-                    .forEach(member -> members.put(member.getKey(), new HoconValue(member.getValue())));
+                    .forEach(member -> members.put(
+                            member.getKey(), new HoconValue(member.getValue(), written.member(member.getKey()))));
         }
         return members;
     }
@@ -114,7 +121,9 @@ public final class HoconValue {
     /** Returns the items of a list. Other values have none. */
     public List<HoconValue> items() {
         return value instanceof ConfigList list
-                ? list.stream().map(HoconValue::new).toList()
+                ? list.stream()
+                        .map(item -> new HoconValue(item, new HoconAssignment()))
+                        .toList()
                 : List.of();
     }
 
@@ -123,6 +132,20 @@ public final class HoconValue {
         return isSection() || isList() || value.unwrapped() == null
                 ? ""
                 : value.atKey("value").getString("value");
+    }
+
+    /**
+     * Returns why {@link #text} may lack characters that its author has written, or null.
+     *
+     * @param prose whether the value may consist of any words, as a title does
+     */
+    public @Nullable String ambiguity(boolean prose) {
+        if (written.touchesComment() || (prose && written.precedesHashtag())) {
+            return "a comment starts at # or // and would cut the text off; enclose the text in double quotes";
+        }
+        return prose && written.hasInnerQuotes()
+                ? "the quotation marks would be lost; enclose the whole text in double quotes, and write \\\" inside it"
+                : null;
     }
 
     /** Refuses an include that the syntax check has missed. The library would itself load each kind that is not implemented here. */

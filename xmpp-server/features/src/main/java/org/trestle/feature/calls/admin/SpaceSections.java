@@ -101,7 +101,7 @@ final class SpaceSections {
                 .storedIn("spaces", "space-addresses")
                 .field(
                         "name",
-                        typeOf(MeetingSpaceField.NAME),
+                        typeOf(MeetingSpaceField.NAME).with(Trait.PROSE),
                         each -> each.space().get(MeetingSpaceField.NAME))
                 .field(
                         "call-id",
@@ -125,7 +125,11 @@ final class SpaceSections {
                 .field("admit-users", FLAG, each -> each.space().admitsUsers())
                 .fallback("name", Draft::name)
                 .fallback("call-id", space -> callIdIn(space.name()))
-                .fallback("uri", space -> space.name().startsWith(BY_CALL_ID) ? "none" : space.name())
+                .fallback(
+                        "uri",
+                        space -> space.name().startsWith(BY_CALL_ID)
+                                ? "none"
+                                : typeOf(MeetingSpaceField.URI).literal(space.name()))
                 .fallback("id", SpaceSections::idOf)
                 .check(SpaceSections::checkOwner)
                 .check(SpaceSections::checkAddresses)
