@@ -6,13 +6,16 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,6 +37,7 @@ final class AccessModelTest extends RunningNodeFixture {
     private static final String DOMAIN = "example.com";
     private static final String GATEWAY = "sms." + DOMAIN;
     private static final String ROOM = "board@conference." + DOMAIN;
+    private static final String ROLE = "role";
     private static final String MARKERS = "node='urn:xmpp:mds:displayed:0'";
     private static final String PUBSUB = "<pubsub xmlns='http://jabber.org/protocol/pubsub%s'>%s</pubsub>";
 
@@ -43,6 +47,7 @@ final class AccessModelTest extends RunningNodeFixture {
     private final List<User> users = List.of(new User("ann"), new User("bob"));
     private final List<Link> links = new ArrayList<>();
     private final List<String> history = new ArrayList<>();
+    private final SettingsOperator operator = new SettingsOperator();
     private Random random;
     private int port;
     private int stanzas;
@@ -70,6 +75,15 @@ final class AccessModelTest extends RunningNodeFixture {
 
         Consent consent = Consent.NOBODY;
         boolean readsChairsMarkers;
+
+        /** The grants that the settings file manages: the names of groups, and {@link #ROLE}. */
+        final Set<String> managed = new HashSet<>();
+
+        /** Whether the settings file has named the account, and has created the user's space. */
+        boolean applied;
+
+        boolean ownsSpace;
+        boolean knowsPasscode;
 
         User(String name) {
             this.name = name;
@@ -142,7 +156,7 @@ final class AccessModelTest extends RunningNodeFixture {
                 case 1 -> consent(oneOf(users), random.nextBoolean());
                 case 2 -> shareWith(oneOf(users));
                 case 3 -> endLogins(oneOf(users));
-                default -> {}
+                default -> applyFile(oneOf(users));
             }
             compare();
         }
@@ -170,8 +184,51 @@ final class AccessModelTest extends RunningNodeFixture {
         }
     }
 
+    /** Applies the user's own settings file, which always has the same passcode, with a random choice of grants. */
+    private void applyFile(User user) throws IOException {
+        boolean prunes = random.nextBoolean();
+        boolean restores = random.nextInt(4) == 0;
+        Set<String> stated = Stream.of(ROLE, "member", "admin")
+                .filter(grant -> random.nextInt(3) > 0)
+                .collect(Collectors.toSet());
+        StringBuilder file = new StringBuilder(
+                "accounts.\"" + user.jid + "\" {" + (stated.contains(ROLE) ? "admin = true" : "") + "}\n" + "spaces."
+                        + user.name + " { owner = \"" + user.jid + "\", passcode.file = secret }\n");
+        Predicate<String> returns = grant -> stated.contains(grant) && (restores || !user.managed.contains(grant));
+        Predicate<String> ends = grant -> !stated.contains(grant) && prunes && user.managed.contains(grant);
+        for (Affiliation group : GROUPS) {
+            file.append("groups." + group.value() + ".members = ["
+                    + (stated.contains(group.value()) ? '"' + user.jid + '"' : "") + "]\n");
+            if (returns.test(group.value())) {
+                user.groups.add(group);
+            } else if (ends.test(group.value())) {
+                user.groups.remove(group);
+            }
+            user.settlePromotion();
+        }
+        user.admin = returns.test(ROLE) || (user.admin && !ends.test(ROLE));
+        endLinks(link -> link.creator() == user && !user.admin);
+        user.managed.removeIf(grant -> grant.equals(ROLE) ? !user.admin : !user.groups.contains(Affiliation.of(grant)));
+        user.managed.addAll(stated);
+        user.ownsSpace |= restores || !user.applied;
+        user.knowsPasscode |= restores || !user.applied;
+        user.applied = true;
+        String options =
+                " --name " + user.name + (prunes ? " --prune-managed" : "") + (restores ? " --restore-access all" : "");
+        history.add("settings apply" + options + "\n" + file);
+        operator.apply(node.commands(), file.toString(), options);
+    }
+
     private void compare() throws Exception {
         for (User user : users) {
+            expect(
+                    user.admin,
+                    run("user access " + user.name).contains("administrator   :"),
+                    user.name + " is an administrator");
+            expect(
+                    user.knowsPasscode,
+                    user.applied && run("trestle space show " + user.name).contains(SettingsOperator.SECRET),
+                    user.name + " knows the passcode");
             expect(user.mayEnter(), enters(user), user.name + " enters the room");
             expect(user.readsChairsMarkers, reads(user.wire, "chair@" + DOMAIN), user.name + " reads a shared node");
             expect(
@@ -271,6 +328,8 @@ final class AccessModelTest extends RunningNodeFixture {
         if (ending.equals("end-access") || ending.equals("del")) {
             change("user passwd " + user.name);
             user.groups.removeAll(GROUPS);
+            user.knowsPasscode &= !(ending.equals("end-access") && user.ownsSpace);
+            user.ownsSpace = false;
             user.admin = false;
             user.memberInOwnRight = false;
             user.readsChairsMarkers = false;

@@ -169,7 +169,7 @@ import org.trestle.xmpp.stream.LoginListener;
  */
 final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
-    private final SecureRandom random = new CountingRandom();
+    private final CountingRandom random = new CountingRandom();
     private final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
     private final Accounts accounts = new ReplicatedAccountStore(
             tables,
@@ -467,6 +467,10 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
             }
         }
         return new CommandDispatcher(hooks.commands());
+    }
+
+    void useSeededRandomness() {
+        random.useSeed(1);
     }
 
     /** Returns the subsystems that have fake dependencies, in the order of {@link Capabilities}. */

@@ -108,6 +108,16 @@ final class NodeOptionsTest {
     }
 
     @Test
+    void refusesATemplateInPlaceOfASecret() {
+        for (String option :
+                List.of("keys = [\"{{ the_key_of_the_relay }}\"]", "users = [\"phone:$PHONE_PASSWORD\"]")) {
+            String message = assertThrows(ConfigurationException.class, () -> load("trestle.turn." + option))
+                    .getMessage();
+            assertTrue(message.contains("line 1") && message.contains("not expanded"), message);
+        }
+    }
+
+    @Test
     void acmeRequiresAgreementToTheTerms() throws Exception {
         AcmeConfig acme = load("trestle.acme { enabled = true, terms-agreed = true, challenge = tls-alpn-01,"
                         + " contacts = [\"a@example.com\"] }")

@@ -145,13 +145,36 @@ final class SettingsClusterTest {
         assertTrue(operator.apply(second, everything, ""));
         assertFalse(operator.apply(second, everything, ""));
 
+        operator.run(second, "user del ops");
+        operator.run(second, "user del robot");
         assertTrue(operator.apply(second, defaults, " --prune"));
         assertEquals(
-                List.of("room-services", "resource-conflict", "components", "accounts", "rooms", "reach"),
+                List.of("room-services", "resource-conflict", "components", "accounts", "rooms"),
                 sections(operator.run(second, "settings export")).stream()
                         .filter(section -> !sections(defaults).contains(section))
                         .map(section -> section.split(" ")[0])
                         .toList());
+    }
+
+    @Test
+    void everyKindOfSettingCanBeDeletedFromTheFile() throws Exception {
+        CommandDispatcher node = start();
+        operator.run(node, "user add keeper admin --password-file secret");
+        operator.apply(node, everything, "");
+        assertFalse(operator.apply(node, everything, " --prune-managed"));
+        assertTrue(operator.apply(node, "domain = example.com", " --prune-managed"));
+        assertEquals(
+                List.of(
+                        "operators.keeper",
+                        "accounts.\"alice@example.com\"",
+                        "rooms.\"team@chat.example.com\".owners: alice@example.com"),
+                Json.read(operator.run(node, "settings diff s.conf --prune-managed --json"))
+                        .get("remainingAccess"));
+        String export = operator.run(node, "settings export");
+        for (String emptied : "jitsi call-bridges components ldap oidc turn-users federation-rules reach groups spaces"
+                .split(" ", -1)) {
+            assertTrue(sections(export).contains(emptied + " {}"), emptied + " in " + export);
+        }
     }
 
     @Test

@@ -51,7 +51,7 @@ final class SettingsCoverageTest {
     private static final String USERS_DATA = """
             xmpp import, xmpp invite add, xmpp invite revoke, xmpp oidc revoke, xmpp oidc unlink, xmpp pubsub del, xmpp room destroy, xmpp spam del,
             xmpp store erase, xmpp upload del, xmpp user del, xmpp user disable, xmpp user disconnect, xmpp user enable, xmpp user end-access,
-            xmpp user import, xmpp user import-contacts, xmpp user import-passwords, xmpp user reset, xmpp user revoke, xmpp component del,
+            xmpp user import, xmpp user import-contacts, xmpp user import-passwords, xmpp user reset, xmpp user revoke,
             """;
 
     private static final String OTHER_SPELLINGS = """

@@ -45,6 +45,7 @@ final class SettingsFileTest {
     void start() throws IOException {
         fake = new FakeNode(Files.createTempDirectory(place, "node"));
         fake.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        fake.useSeededRandomness();
         node = fake.commands();
     }
 
@@ -173,7 +174,7 @@ final class SettingsFileTest {
                             MeetingSpaceStore.Generate.NOTHING)
                     .toCompletableFuture()
                     .join();
-            String group = name.matches("(?i)none|-.*|.*[/,\"\\\\].*") ? "g" + i : name;
+            String group = name.matches("(?i)none|.*,.*") ? "g" + i : name;
             assertDoesNotThrow(
                     () -> ApiCommandCall.run(
                             node.find(List.of("xmpp", "group", "add")),
@@ -273,6 +274,7 @@ final class SettingsFileTest {
                     members: remove ["bob@example.com"]
                 remove spaces.a
                 kept, although not in the file: accounts."bob@example.com"
+                WARNING: access remains, although not in the file: accounts."bob@example.com".admin: true
                 SUCCESS: settings changed: 2
                 """, operator.run(node, "settings apply s.conf --prune"));
         operator.run(node, "space show own");

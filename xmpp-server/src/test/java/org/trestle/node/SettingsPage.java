@@ -30,25 +30,51 @@ final class SettingsPage {
             }
             ```
 
-            - **Syntax.** Enclose names with dots or `@` in double quotes. `null` clears a field. The file has no includes or substitutions, and at most 4 MiB or about 100,000 lines.
+            - **Syntax.** Enclose names with dots or `@` in double quotes. Do the same for a text with `#`, and give each duration a unit. Two different values for one setting are
+              refused. `null` or `none` clears a field, and `{ text = "none" }` is that word itself. The file has no includes or substitutions, and at most 4 MiB or about 100,000 lines.
             - **Secrets.** A secret or file is `{ file = PATH }`, relative to the settings file, or `{ env = NAME }`. The program `trestle` reads it with
               your permissions; over SSH and HTTPS, no reference is read. An export adds `optional = true`, which keeps the cluster's value if the reference
-              cannot be read. A change of an outside service needs its secrets again.
+              cannot be read. A change of an outside service needs its secrets again. Encrypted files and unexpanded templates are refused, and comment lines are skipped.
             - **Checks.** Apply first checks the whole file, and names the line of each mistake. A command can still refuse later, for example if a server
               is unreachable or a limit is reached. The earlier changes then stay, and the next run continues from there.
             - **Repetition.** A run without differences writes nothing. Runs on several nodes take turns, and wait up to five minutes for that.
-            - **Deletion.** Whatever the file omits stays, including the members, keys, privileges and addresses that a list lacks. `--prune` deletes these
-              within the sections and lists that the file has, so `oidc {}` then ends single sign-on. It also allows a new primary domain. It never deletes
-              accounts, components, rooms, their affiliations, or spaces that users have created. Apply never passes `--force`, so a change that would delete stored data is refused.
             - **Accounts.** An export has the administrators and the accounts that other settings name. A new account without `password` gets a random one,
-              so give those of Jitsi's service accounts here. Remove a dismissed user from the file, or the next run restores the account and its memberships.
+              so give those of Jitsi's service accounts here.
             - **Spaces and rooms.** A space is named by its URI, or as `"call-id:1001"` if it has none. A new space gets a new join link. An export omits the rooms of users.
 
-            With `--json`, apply reports `changed` and diff reports `differs`. Both list the `changes`, the omitted settings that are `kept`, and the references
-            that were `notCompared`.
+            With `--json`, apply reports `changed` and diff reports `differs`. Both list the `changes`, the omitted settings that are `kept`, the references
+            that were `notCompared`, the `remainingAccess` and the `lockouts`. The last two are warnings, and do not change the exit code.
 
             The file does not have the [options](options.md) and certificates of single nodes, the members and edges, or what only `/api/v1` or an XMPP client can set,
             such as external TURN servers and the passwords of rooms. It does not replace a [backup](../how-to/backup.md).
+
+            ## Deletion
+
+            Each apply records what the file manages, under the file's name without its directory, or under `--name NAME`. Give different files different names. A setting
+            belongs to the first file that states it, until another that states it is applied with one of these options.
+
+            | Option | What apply deletes |
+            |---|---|
+            | None | Nothing. It warns about the access that remains although the file lacks it. |
+            | `--prune-managed` | What this file has managed and no longer states, even if the whole section is gone. Use this in automation. Standard input, SSH and HTTPS need `--name`. |
+            | `--prune` | All that the file's sections and lists lack, whoever has created it, so `oidc {}` ends single sign-on. It keeps components, affiliations, and the spaces of users and of `/api/v1`. It also allows a new primary domain. |
+
+            Both options also close a managed field that gives access when its line is deleted, such as `admin`, `ssh-keys`, `owner`, `anonymous` or `registration`.
+            Other fields keep their values, so deleting the line `passcode` opens no space. Accounts, rooms, bans and a room's last owner always stay; [end a user's access](../how-to/users.md) with
+            `xmpp user end-access`. Apply refuses to delete the last operator with the role `admin`. It never passes `--force`, so a change that would delete stored data is refused.
+
+            ## Lockouts
+
+            Like a [rollback](backup-format.md#lockouts), apply does not undo a revocation. It leaves these settings out, warns about each, and applies the rest:
+
+            - A password, passcode or other secret that was replaced by other means since a file set it, including `passcode = null`. The last 32 values are remembered as hashes.
+            - An operator, account, call bridge, component or TURN user that was deleted since, and a role, key, privilege or membership that was taken away.
+            - A role or membership for a disabled account.
+            - A file's first passcode for a space whose present one has eight or more digits, and its first password for a disabled account. A revocation may have generated these.
+
+            Remove the setting from the file, or give it a new secret. To restore it instead, add `--restore-access` with the names from the warnings, separated by commas, or with `all`.
+
+            ## Sections
 
             A field means the same as the argument or option of its command. A new entry needs the bold fields.
             """;

@@ -213,6 +213,11 @@ public class KeyDerivation implements AutoCloseable {
         return MessageDigest.isEqual(rederive(key, password).storedKey(), key.storedKey());
     }
 
+    /** Returns a hash from which a password is as hard to guess as from its keys. The calling thread must not be an event loop. */
+    public static byte[] hashNow(String password, byte[] salt) {
+        return key(ScramHash.SHA_256, password, salt, ITERATIONS).storedKey();
+    }
+
     /** Derives a key as in RFC 5802 section 3, on the calling thread. */
     static ScramKey key(ScramHash hash, String password, byte[] salt, int iterations) {
         return fromSaltedPassword(hash, saltedPassword(hash, password, salt, iterations), salt, iterations);

@@ -55,6 +55,10 @@ public record SettingType(
         HIDDEN,
         /** The value is a title or a description, which may consist of any words. */
         PROSE,
+        /** The value is a password or a shared key. Apply does not restore a replaced one, and the doctor checks it. */
+        CREDENTIAL,
+        /** The credential may be short, because people dial it and wrong attempts are limited. */
+        PIN,
         /** A new entry needs the value. */
         REQUIRED,
         /** No two entries have the same value. */
@@ -79,7 +83,7 @@ public record SettingType(
             of("JID", CredentialNormalizer::bareJid).naming("accounts");
     public static final SettingType ROOM = of("room address", SettingType::room);
     public static final SettingType COMPONENT_NAME = of("name", ReplicatedCallBridgeStore::checkedName);
-    public static final SettingType SECRET = referenced("secret");
+    public static final SettingType SECRET = referenced("secret").with(Trait.CREDENTIAL);
     public static final SettingType COMPONENT_SECRET =
             SECRET.parsedBy(text -> Secret.of(text).reveal()).required();
     public static final SettingType FILE = referenced("file").with(Trait.CONTENT);
@@ -161,6 +165,15 @@ public record SettingType(
     /** Keeps a command from taking a text for the word that clears the setting. Commands strip a value only after that comparison. */
     public String literal(String text) {
         return text.equalsIgnoreCase(unset) ? " " + text : text;
+    }
+
+    /** Returns the identity of an item that has been parsed or stored. */
+    public String identityOf(String item) {
+        try {
+            return identity.parse(item);
+        } catch (ConsoleException invalid) {
+            throw new IllegalStateException("every valid item must have an identity", invalid);
+        }
     }
 
     public boolean is(Trait trait) {

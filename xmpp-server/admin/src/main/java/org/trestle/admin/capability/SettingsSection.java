@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -53,9 +54,9 @@ public final class SettingsSection<T> {
         PUT,
         /** Passes the items that a list in the cluster lacks. */
         ADD_ITEMS,
-        /** Passes the {@linkplain SettingType#identity identities} of the items that the file lacks, with {@code --prune}. */
+        /** Passes the {@linkplain SettingType#identity identities} of the items that are pruned. */
         REMOVE_ITEMS,
-        /** Deletes an entry that the file lacks, with {@code --prune}. */
+        /** Deletes an entry that is pruned. */
         REMOVE
     }
 
@@ -122,6 +123,9 @@ public final class SettingsSection<T> {
         /** Refuses an item that the file has in more than one of these lists. */
         void requireDisjoint(String... fields) throws ConsoleException;
 
+        /** Returns the entries that this section will have. */
+        List<String> remainingNames();
+
         boolean prunes();
 
         NodeContext node();
@@ -144,6 +148,11 @@ public final class SettingsSection<T> {
     private final List<Check<T>> checks = new ArrayList<>();
     private List<String> tables = List.of(ClusterWideSetting.TABLE);
     private Stage stage = Stage.SERVICES;
+    private final SettingAccess<T> access = new SettingAccess<>();
+    private Function<T, String> instance = entry -> "";
+    private Predicate<T> spared = entry -> false;
+    private boolean sparesItems;
+    private Check<T> removalCheck = entry -> {};
 
     private SettingsSection(String name, Shape shape, SettingType keyType, Function<NodeContext, View<T>> reader) {
         this.name = name;
@@ -218,6 +227,35 @@ public final class SettingsSection<T> {
     /** Adds a check of each entry that is new or differs. */
     public SettingsSection<T> check(Check<T> check) {
         checks.add(check);
+        return this;
+    }
+
+    /** Sets the check of each entry that is about to be deleted. */
+    public SettingsSection<T> checkRemoval(Check<T> check) {
+        removalCheck = check;
+        return this;
+    }
+
+    public SettingsSection<T> withAccess(Consumer<SettingAccess<T>> declaration) {
+        declaration.accept(access);
+        return this;
+    }
+
+    /** Tells an entry from a later one of the same name, which the file does not manage. */
+    public SettingsSection<T> identifiedBy(Function<T, String> id) {
+        instance = id;
+        return this;
+    }
+
+    /** Selects the entries that only {@code --prune-managed} deletes, and {@code --prune} does not. */
+    public SettingsSection<T> sparing(Predicate<T> condition) {
+        spared = condition;
+        return this;
+    }
+
+    /** Like {@link #sparing}, for the items of all lists. */
+    public SettingsSection<T> sparingItems() {
+        sparesItems = true;
         return this;
     }
 
@@ -306,6 +344,26 @@ public final class SettingsSection<T> {
 
     public Map<String, Function<Draft<T>, List<String>>> implied() {
         return Collections.unmodifiableMap(implied);
+    }
+
+    public SettingAccess<T> access() {
+        return access;
+    }
+
+    public String instanceOf(T stored) {
+        return instance.apply(stored);
+    }
+
+    public boolean spares(T stored) {
+        return spared.test(stored);
+    }
+
+    public boolean sparesItems() {
+        return sparesItems;
+    }
+
+    public Check<T> removalCheck() {
+        return removalCheck;
     }
 
     public List<Check<T>> checks() {

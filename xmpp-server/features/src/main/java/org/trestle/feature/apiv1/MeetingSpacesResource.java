@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
@@ -51,6 +52,9 @@ final class MeetingSpacesResource {
 
     HttpRouteResponse create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         Map<MeetingSpaceField, String> values = values(request);
+        if (services.cluster().level() >= Cluster.LEVEL_FENCED_DELIVERY) {
+            values.put(MeetingSpaceField.BOOKED, "true");
+        }
         MeetingSpace space =
                 Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate(request)));
         return XmlResponses.created(NAME, space.id());
@@ -63,7 +67,7 @@ final class MeetingSpacesResource {
             String value = switch (field) {
                 // The name, URIs and call ID are skipped, because summary() has already added them.
                 case NAME, URI, SECONDARY_URI, CALL_ID -> null;
-                case WAITING_ROOM, ADMIT_USERS, PERSONAL, OWNER_GROUP -> null;
+                case WAITING_ROOM, ADMIT_USERS, PERSONAL, BOOKED, OWNER_GROUP -> null;
                 case PASSCODE, SECRET -> request.maySeeSecrets() ? space.get(field) : null;
                 case NON_MEMBER_ACCESS -> Boolean.toString(space.admitsNonMembers());
                 case OWNER_JID, CDR_TAG, DEFAULT_LAYOUT -> space.get(field);

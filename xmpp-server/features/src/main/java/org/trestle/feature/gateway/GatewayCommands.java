@@ -159,7 +159,10 @@ final class GatewayCommands {
                 .change("xmpp component set-secret <>")
                 .addItems("xmpp component grant <> <privileges>")
                 .removeItems("xmpp component withdraw <> <privileges>")
-                .toggle("federation", "xmpp component federation <> enable", "xmpp component federation <> disable"));
+                .toggle("federation", "xmpp component federation <> enable", "xmpp component federation <> disable")
+                .remove("xmpp component del <>")
+                .sparing(gateway -> true)
+                .withAccess(access -> access.logins().grant("federation", false)));
     }
 
     private View add(ConsoleRequest request) throws ConsoleException, IOException {

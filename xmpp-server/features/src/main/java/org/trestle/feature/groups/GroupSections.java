@@ -67,7 +67,9 @@ public final class GroupSections {
                 .change("xmpp group set <>")
                 .addItems("xmpp group member add <> <members>")
                 .removeItems("xmpp group member del <> <members>")
-                .remove("xmpp group del <>");
+                .remove("xmpp group del <>")
+                .identifiedBy(each -> each.group().id())
+                .withAccess(access -> access.grant("all-accounts", null));
         List<Affiliation> affiliations = List.of(Affiliation.OWNER, Affiliation.ADMIN, Affiliation.MEMBER);
         for (Affiliation each : affiliations) {
             groups.field(each.value() + "-of", SettingType.ROOM.naming("rooms").list(), group -> group.roomsWith(each))

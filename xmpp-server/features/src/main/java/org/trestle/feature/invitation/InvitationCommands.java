@@ -177,7 +177,8 @@ final class InvitationCommands {
                         "invite-policy",
                         SettingType.choice("admins", "users"),
                         tables -> InvitationStore.USERS_MAY_INVITE.isSet(tables) ? "users" : "admins")
-                .change("xmpp invite policy set <invite-policy>"));
+                .change("xmpp invite policy set <invite-policy>")
+                .withAccess(access -> access.grant("invite-policy", "admins")));
     }
 
     private Created add(ConsoleRequest request) throws ConsoleException {

@@ -31,7 +31,8 @@ final class OidcSections {
         return List.of(oidc.storedIn(OidcSettingsStore.TABLE)
                 .check(OidcSections::check)
                 .put("xmpp oidc set")
-                .remove("xmpp oidc del"));
+                .remove("xmpp oidc del")
+                .withAccess(access -> access.grant("admin-role", null).grant("audit-role", null)));
     }
 
     private static SettingType typeOf(OidcOption option) {

@@ -45,10 +45,11 @@ final class RegistrationCommands {
 
     static List<SettingsSection<?>> settings() {
         return List.of(SettingsSection.flag(
-                "registration",
-                RegisterFeature.ENABLED::isSet,
-                "xmpp registration enable",
-                "xmpp registration disable"));
+                        "registration",
+                        RegisterFeature.ENABLED::isSet,
+                        "xmpp registration enable",
+                        "xmpp registration disable")
+                .withAccess(access -> access.grant("registration", false)));
     }
 
     private boolean show(ConsoleRequest request) {

@@ -7,10 +7,12 @@ import static org.trestle.admin.capability.SettingType.duration;
 import java.util.List;
 import java.util.Objects;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SettingAccess;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.capability.SettingsSection.View;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 
 /** Declares the settings that all relays share in the settings file. */
 final class TurnSections {
@@ -45,7 +47,14 @@ final class TurnSections {
                         .toggle(
                                 "short-term-credentials",
                                 "turn short_term_credentials_mode enable",
-                                "turn short_term_credentials_mode disable"),
+                                "turn short_term_credentials_mode disable")
+                        .withAccess(access -> access.version(
+                                "secret",
+                                turn -> turn.shared().credentials().keys().stream()
+                                        .findFirst()
+                                        .filter(TurnRestSharedSecret::valid)
+                                        .map(TurnRestSharedSecret::secret)
+                                        .orElse("retired"))),
                 SettingsSection.<StaticUser>named(
                                 "turn-users",
                                 SettingType.of(
@@ -67,7 +76,8 @@ final class TurnSections {
                                         .required(),
                                 StaticUser::password)
                         .put("turn credentials add <>")
-                        .remove("turn credentials del <>"));
+                        .remove("turn credentials del <>")
+                        .withAccess(SettingAccess::logins));
     }
 
     private static TurnAdminOperations relay(NodeContext node) {

@@ -4,12 +4,9 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.AccountStatus;
@@ -30,9 +27,8 @@ import org.trestle.operations.backup.AccessChanges.Kind;
  * of one {@link BackupDiff}, in their order, which begins with the accounts.
  */
 final class LockoutFilter {
-    static final String OPTION = "--restore-access";
+    static final String OPTION = RestoredAccess.OPTION;
 
-    private static final String ALL = "all";
     private static final String OPERATORS = "operators";
     private static final String CALL_BRIDGES = "callbridges";
     private static final String JITSI_TOKENS = "jitsi-tokens";
@@ -52,7 +48,7 @@ final class LockoutFilter {
 
     private final TablesSnapshot now;
     private final Instant time;
-    private final Set<String> selected;
+    private final RestoredAccess selected;
     private final Set<String> replacedAccounts;
 
     private final AccessChanges remaining = new AccessChanges();
@@ -72,10 +68,7 @@ final class LockoutFilter {
         this.now = now;
         this.time = time;
         this.replacedAccounts = replacedAccounts;
-        this.selected = Stream.of((option == null ? "" : option).split(","))
-                .map(name -> name.strip().toLowerCase(Locale.ROOT))
-                .filter(name -> !name.isEmpty())
-                .collect(Collectors.toSet());
+        this.selected = RestoredAccess.of(option);
     }
 
     /** Returns the writes that take the place of a write which would make a row equal to the backup. */
@@ -121,9 +114,8 @@ final class LockoutFilter {
 
     /** Records a lockout, and returns whether the operator has asked to lift it. */
     private boolean isLifted(Kind kind, String name) {
-        String key = name.toLowerCase(Locale.ROOT);
-        boolean lifted = selected.contains(ALL) || selected.contains(key);
-        usedNames.add(key);
+        boolean lifted = selected.includes(name);
+        usedNames.add(name);
         (lifted ? returning : remaining).add(kind, name);
         return lifted;
     }
@@ -242,9 +234,6 @@ final class LockoutFilter {
 
     /** Returns the selected names that match no lockout. */
     List<String> unknownNames() {
-        return selected.stream()
-                .filter(name -> !name.equals(ALL) && !usedNames.contains(name))
-                .sorted()
-                .toList();
+        return selected.unknownAmong(usedNames);
     }
 }

@@ -21,6 +21,19 @@ record DeclaredEntry(
         this(name, line, new LinkedHashMap<>(), new LinkedHashMap<>(), new HashMap<>());
     }
 
+    /** Returns an entry that the file does not have. */
+    static DeclaredEntry omitted(String name) {
+        return new DeclaredEntry(name, 0);
+    }
+
+    boolean isInFile() {
+        return line > 0;
+    }
+
+    DeclaredEntry copy() {
+        return new DeclaredEntry(name, line, new LinkedHashMap<>(values), new LinkedHashMap<>(unread), lines);
+    }
+
     int lineOf(String field) {
         return lines.getOrDefault(field, line);
     }

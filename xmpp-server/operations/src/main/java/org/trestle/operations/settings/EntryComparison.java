@@ -26,13 +26,24 @@ final class EntryComparison<T> implements SettingsSection.Draft<T> {
     private final SettingsSection<T> section;
     private final DeclaredEntry entry;
     private final @Nullable T stored;
+    private final Set<Statement> pruned;
 
-    EntryComparison(Reconciler file, SectionReconciler<T> owner, DeclaredEntry entry, @Nullable T stored) {
+    EntryComparison(
+            Reconciler file,
+            SectionReconciler<T> owner,
+            DeclaredEntry entry,
+            @Nullable T stored,
+            Set<Statement> pruned) {
+        this.pruned = pruned;
         this.file = file;
         this.owner = owner;
         this.section = owner.section();
         this.entry = entry;
         this.stored = stored;
+    }
+
+    DeclaredEntry entry() {
+        return entry;
     }
 
     private Field<T> field(String name) {
@@ -49,9 +60,12 @@ final class EntryComparison<T> implements SettingsSection.Draft<T> {
         return without(field, value(field), field(field).valueIn(stored));
     }
 
-    /** Returns the items of a list that the file lacks. */
-    List<String> surplusItems(String field) throws ConsoleException {
-        return without(field, field(field).valueIn(stored), value(field));
+    /** Returns the items of a list that the file lacks, and that this run removes or keeps. */
+    List<String> surplusItems(String field, boolean removed) throws ConsoleException {
+        return without(field, field(field).valueIn(stored), value(field)).stream()
+                .filter(item ->
+                        pruned.contains(new Statement(field, field(field).type().identityOf(item))) == removed)
+                .toList();
     }
 
     private List<String> without(String field, List<String> items, List<String> others) throws ConsoleException {
@@ -95,19 +109,24 @@ final class EntryComparison<T> implements SettingsSection.Draft<T> {
     private String itemDifference(String field) throws ConsoleException {
         SettingType type = field(field).type();
         List<String> added = missingItems(field);
-        List<String> removed = prunes() && owner.has(Action.REMOVE_ITEMS, field) ? surplusItems(field) : List.of();
+        List<String> removed = surplusItems(field, true);
         return ((added.isEmpty() ? "" : "add " + SettingsFileWriter.value(type, added))
                         + (removed.isEmpty() ? "" : " remove " + SettingsFileWriter.value(type, removed)))
                 .strip();
     }
 
+    boolean isEqual(Field<T> field) throws ConsoleException {
+        List<String> wanted = value(field.name());
+        List<String> present = field.valueIn(stored);
+        return (field.matcher() != null && stored != null && !wanted.isEmpty())
+                ? owner.matches(field, stored, String.join(",", wanted))
+                : identities(field.name(), wanted).equals(identities(field.name(), present));
+    }
+
     private String valueDifference(Field<T> field) throws ConsoleException {
         List<String> wanted = value(field.name());
         List<String> present = field.valueIn(stored);
-        boolean equal = (field.matcher() != null && stored != null && !wanted.isEmpty())
-                ? field.matcher().matches(stored, String.join(",", wanted))
-                : identities(field.name(), wanted).equals(identities(field.name(), present));
-        if (equal) {
+        if (isEqual(field)) {
             return "";
         }
         if (field.type().is(Trait.REFERENCE)) {
@@ -127,8 +146,7 @@ final class EntryComparison<T> implements SettingsSection.Draft<T> {
         return switch (template.action()) {
             case ADD -> stored == null;
             case PUT -> stored == null || differs;
-            case CHANGE, ADD_ITEMS -> differs;
-            case REMOVE_ITEMS -> differs && prunes();
+            case CHANGE, ADD_ITEMS, REMOVE_ITEMS -> differs;
             case REMOVE -> false;
         };
     }
@@ -224,7 +242,12 @@ final class EntryComparison<T> implements SettingsSection.Draft<T> {
 
     @Override
     public boolean prunes() {
-        return file.prunes();
+        return file.options().prune();
+    }
+
+    @Override
+    public List<String> remainingNames() {
+        return owner.remainingNames();
     }
 
     @Override

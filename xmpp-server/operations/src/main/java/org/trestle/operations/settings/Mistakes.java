@@ -29,9 +29,9 @@ final class Mistakes {
         this.file = file;
     }
 
-    /** Returns the beginning of a message about a setting. */
+    /** Returns the beginning of a message about a setting. The line is 0 if the file omits the setting. */
     String where(int line, String setting) {
-        return file + ", line " + line + ": " + setting + ": ";
+        return file + (line > 0 ? ", line " + line : "") + ": " + setting + ": ";
     }
 
     void add(int line, String setting, String problem) {

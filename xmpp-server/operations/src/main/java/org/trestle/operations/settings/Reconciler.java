@@ -2,17 +2,22 @@ package org.trestle.operations.settings;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.console.ApiCommandCall;
+import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -22,12 +27,13 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Compares a settings file with the cluster, and applies it. Each instance serves one command, on that command's thread. */
 final class Reconciler {
-    static final String PRUNE = "--prune";
+    private static final int MAX_RECORD_BATCH_BYTES = 64 << 10;
 
     private static final Logger log = LoggerFactory.getLogger(Reconciler.class);
 
     private final NodeContext node;
     private final ConsoleRequest request;
+    private final ApplyOptions options;
     private final Mistakes mistakes;
     private final Map<String, SectionReconciler<?>> sections = new LinkedHashMap<>();
     private final Map<String, SettingChange> applied = new LinkedHashMap<>();
@@ -35,12 +41,14 @@ final class Reconciler {
     Reconciler(
             NodeContext node,
             ConsoleRequest request,
+            ApplyOptions options,
             Mistakes mistakes,
             CommandDispatcher commands,
             List<SettingsSection<?>> known,
             Map<String, DeclaredSection> declared) {
         this.node = node;
         this.request = request;
+        this.options = options;
         this.mistakes = mistakes;
         known.forEach(section -> sections.put(
                 section.name(), new SectionReconciler<>(this, section, commands, declared.get(section.name()))));
@@ -50,8 +58,12 @@ final class Reconciler {
         return node;
     }
 
-    boolean prunes() {
-        return request.has(PRUNE);
+    ApplyOptions options() {
+        return options;
+    }
+
+    boolean keepsRecords() {
+        return node.cluster().level() >= Cluster.LEVEL_FENCED_DELIVERY;
     }
 
     SectionReconciler<?> section(String name) {
@@ -80,7 +92,10 @@ final class Reconciler {
 
     /** Makes the changes, verifies the result, and returns them. Entries are deleted only after all others have been written. */
     List<SettingChange> apply() throws ConsoleException, IOException {
-        if (plan().isEmpty()) {
+        boolean equal = plan().isEmpty();
+        // This notes the revocations since the last run, before the commands replace the evidence.
+        record(recordUpdates());
+        if (equal) {
             return List.of();
         }
         List<SectionReconciler<?>> all = List.copyOf(sections.values());
@@ -94,6 +109,7 @@ final class Reconciler {
         for (SectionReconciler<?> section : all) {
             section.apply();
         }
+        record(recordUpdates());
         List<SettingChange> rest = changes();
         if (!rest.isEmpty()) {
             throw new ConsoleException(
@@ -113,9 +129,39 @@ final class Reconciler {
     }
 
     List<String> notCompared() {
+        return collect(SectionReconciler::notCompared);
+    }
+
+    List<String> lockouts() {
+        return collect(SectionReconciler::lockouts);
+    }
+
+    List<String> remainingAccess() {
+        return collect(SectionReconciler::remainingAccess);
+    }
+
+    List<Change.Op> recordUpdates() {
+        return collect(SectionReconciler::recordUpdates);
+    }
+
+    private <R> List<R> collect(Function<SectionReconciler<?>, List<R>> part) {
         return sections.values().stream()
-                .flatMap(section -> section.notCompared().stream())
+                .flatMap(section -> part.apply(section).stream())
                 .toList();
+    }
+
+    /** Commits updates of the records. The caller holds the lock of apply, which is their only writer. */
+    void record(List<Change.Op> updates) throws ConsoleException {
+        for (Iterator<Change.Op> rest = updates.iterator(); rest.hasNext(); ) {
+            List<Change.Op> batch = new ArrayList<>();
+            for (int bytes = 0; bytes < MAX_RECORD_BATCH_BYTES && rest.hasNext(); ) {
+                Change.Op update = rest.next();
+                batch.add(update);
+                bytes += update.key().length() + update.value().length;
+            }
+            Await.done(node.cluster().tables().commit(new Change(batch)), Await.CHANGE_TIMEOUT);
+            sections.values().forEach(SectionReconciler::refresh);
+        }
     }
 
     /** Runs a command for the caller, who has the permission to apply. Its result is discarded, because that may show a secret. */

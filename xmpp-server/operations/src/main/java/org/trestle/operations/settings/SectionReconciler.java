@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.trestle.admin.capability.SettingsSection.Field;
 import org.trestle.admin.capability.SettingsSection.Shape;
 import org.trestle.admin.capability.SettingsSection.View;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.cluster.api.Change;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.shell.ConsoleException;
@@ -27,12 +29,14 @@ final class SectionReconciler<T> {
     private final SettingsSection<T> section;
     private final List<CommandTemplate> templates;
 
-    /** Null if the file omits the section, which is then neither changed nor pruned. */
+    /** Null if the file omits the section, which {@code --prune} then leaves alone. */
     private final @Nullable DeclaredSection declared;
 
     private final Map<String, DeclaredEntry> entries;
     private final Set<String> implied = new HashSet<>();
+    private final Map<List<String>, Boolean> comparedHashes = new HashMap<>();
     private @Nullable View<T> view;
+    private Map<String, EntryMerge<T>> merges = new HashMap<>();
 
     SectionReconciler(
             Reconciler file,
@@ -59,6 +63,7 @@ final class SectionReconciler<T> {
     /** Discards what has been read from the cluster. */
     void refresh() {
         view = null;
+        merges = new HashMap<>();
     }
 
     private View<T> view() {
@@ -69,19 +74,41 @@ final class SectionReconciler<T> {
     }
 
     private String key(String name) {
-        try {
-            return section.keyType().identity().parse(name);
-        } catch (ConsoleException invalid) {
-            throw new IllegalStateException("every name must have an identity", invalid);
-        }
+        return section.keyType().identityOf(name);
+    }
+
+    private AppliedEntry recorded(String name) {
+        return AppliedEntry.find(file.node().cluster().tables(), section.name(), key(name));
+    }
+
+    EntryMerge<T> merge(String name) {
+        return merges.computeIfAbsent(
+                key(name),
+                key -> new EntryMerge<>(
+                        file,
+                        this,
+                        entries.getOrDefault(key, DeclaredEntry.omitted(name)),
+                        view().finder().of(name),
+                        recorded(name)));
     }
 
     EntryComparison<T> compare(String name) {
-        return new EntryComparison<>(
-                file,
-                this,
-                entries.getOrDefault(key(name), new DeclaredEntry(name, 0)),
-                view().finder().of(name));
+        return merge(name).comparison();
+    }
+
+    /** Runs a field's matcher. Hashing a password is slow, so that result lasts until the stored one changes. */
+    boolean matches(Field<T> field, T stored, String wanted) throws ConsoleException {
+        SettingsSection.Matcher<T> matcher = Objects.requireNonNull(field.matcher());
+        if (section.access().isReadable(field.name())) {
+            return matcher.matches(stored, wanted);
+        }
+        List<String> key = List.of(section.access().versionOf(field, stored), wanted);
+        Boolean equal = comparedHashes.get(key);
+        if (equal == null) {
+            equal = matcher.matches(stored, wanted);
+            comparedHashes.put(key, equal);
+        }
+        return equal;
     }
 
     boolean declares(String name) {
@@ -89,11 +116,54 @@ final class SectionReconciler<T> {
     }
 
     boolean exists(String name) {
-        return declares(name) || (!prunes() && view().finder().of(name) != null);
+        return declares(name)
+                || (view().finder().of(name) != null && !merge(name).isRemoved());
     }
 
-    private boolean prunes() {
-        return declared != null && file.prunes() && section.has(Action.REMOVE);
+    /** Returns whether {@code --prune} applies to this section. */
+    boolean prunes() {
+        return declared != null && file.options().prune();
+    }
+
+    /** Returns whether an omission from this section means something, which it does not in a file about other sections. */
+    boolean isCovered() {
+        return declared != null || file.options().pruneManaged();
+    }
+
+    /** Returns the names of the file's entries, followed by those of the other entries in which it manages something. */
+    private List<String> managedNames() {
+        return Stream.concat(
+                        entries.values().stream().map(DeclaredEntry::name),
+                        AppliedEntry.list(file.node().cluster().tables(), section.name()).stream()
+                                .filter(each -> each.managers()
+                                        .containsValue(file.options().manager()))
+                                .map(AppliedEntry::name)
+                                .filter(name -> !declares(name)))
+                .toList();
+    }
+
+    /** Returns whether an entry is created or changed, if it differs. */
+    private boolean isWritten(String name) {
+        EntryMerge<T> merge = merge(name);
+        return entries.containsKey(key(name))
+                ? !merge.staysDeleted()
+                : merge.comparison().stored() != null && !merge.isRemoved();
+    }
+
+    private List<String> writtenNames() {
+        return managedNames().stream().filter(this::isWritten).toList();
+    }
+
+    private List<String> removedNames() {
+        return isCovered() && file.options().deletes() && section.has(Action.REMOVE)
+                ? surplus().stream().filter(name -> merge(name).isRemoved()).toList()
+                : List.of();
+    }
+
+    List<String> remainingNames() {
+        return Stream.concat(entries.keySet().stream(), surplus().stream())
+                .filter(this::isWritten)
+                .toList();
     }
 
     private List<String> surplus() {
@@ -107,7 +177,7 @@ final class SectionReconciler<T> {
     void announceImplied() {
         section.implied().forEach((other, names) -> {
             SectionReconciler<?> target = file.section(other);
-            Stream.concat(entries.keySet().stream(), prunes() ? Stream.<String>empty() : surplus().stream())
+            remainingNames().stream()
                     .flatMap(name -> names.apply(compare(name)).stream())
                     .forEach(name -> target.implied.add(target.key(name)));
         });
@@ -115,8 +185,18 @@ final class SectionReconciler<T> {
 
     void check(Mistakes mistakes) throws ConsoleException, IOException {
         Map<List<String>, Integer> uniqueValues = new HashMap<>();
-        for (DeclaredEntry entry : entries.values()) {
-            EntryComparison<T> comparison = compare(entry.name());
+        for (String name : removedNames()) {
+            mistakes.check(
+                    line(),
+                    SettingsFileWriter.path(section, name),
+                    () -> section.removalCheck().check(compare(name)));
+        }
+        for (String name : writtenNames()) {
+            EntryComparison<T> comparison = compare(name);
+            DeclaredEntry entry = comparison.entry();
+            if (!entry.isInFile()) {
+                continue;
+            }
             SettingChange change = comparison.change();
             Set<String> differing = change == null ? Set.of() : change.fields().keySet();
             String path = SettingsFileWriter.path(section, entry.name());
@@ -144,11 +224,17 @@ final class SectionReconciler<T> {
         }
     }
 
+    private int line() {
+        return declared == null ? 0 : declared.line();
+    }
+
     private void checkField(DeclaredEntry entry, EntryComparison<T> comparison, Field<T> field, Set<String> differing)
             throws ConsoleException {
         String name = field.name();
         String unread = entry.unread().get(name);
-        if (unread != null && comparison.text(name).isEmpty()) {
+        if (unread != null
+                && !merge(entry.name()).isRevoked(name)
+                && comparison.text(name).isEmpty()) {
             throw new ConsoleException("the cluster does not have it yet, and " + unread);
         }
         if (comparison.stored() == null
@@ -171,7 +257,7 @@ final class SectionReconciler<T> {
                                 && template.fields().contains(name))) {
             throw new ConsoleException("this field of an existing entry cannot be changed");
         }
-        if (differing.contains(name) || file.prunes()) {
+        if (differing.contains(name) || file.options().deletes()) {
             requireTargets(field.type(), entry.values().getOrDefault(name, List.of()));
         }
     }
@@ -192,12 +278,10 @@ final class SectionReconciler<T> {
 
     List<SettingChange> changes() throws ConsoleException {
         List<SettingChange> changes = new ArrayList<>();
-        for (DeclaredEntry entry : entries.values()) {
-            Stream.ofNullable(compare(entry.name()).change()).forEach(changes::add);
+        for (String name : writtenNames()) {
+            Stream.ofNullable(compare(name).change()).forEach(changes::add);
         }
-        if (prunes()) {
-            surplus().forEach(name -> changes.add(removal(name)));
-        }
+        removedNames().forEach(name -> changes.add(removal(name)));
         return changes;
     }
 
@@ -208,14 +292,16 @@ final class SectionReconciler<T> {
     /** Returns the entries and items that stay in the cluster although this section of the file lacks them. */
     List<String> kept() throws ConsoleException {
         List<String> kept = new ArrayList<>();
-        if (declared != null && !prunes() && (section.shape() == Shape.NAMED || section.has(Action.PUT))) {
-            surplus().forEach(name -> kept.add(SettingsFileWriter.path(section, name)));
+        if (declared != null && (section.shape() == Shape.NAMED || section.has(Action.PUT))) {
+            surplus().stream()
+                    .filter(name -> !merge(name).isRemoved())
+                    .forEach(name -> kept.add(SettingsFileWriter.path(section, name)));
         }
         for (DeclaredEntry entry : entries.values()) {
             for (String field : entry.values().keySet()) {
-                if (has(Action.ADD_ITEMS, field) && !(file.prunes() && has(Action.REMOVE_ITEMS, field))) {
+                if (has(Action.ADD_ITEMS, field)) {
                     compare(entry.name())
-                            .surplusItems(field)
+                            .surplusItems(field, false)
                             .forEach(item ->
                                     kept.add(SettingsFileWriter.path(section, entry.name(), field) + ": " + item));
                 }
@@ -233,11 +319,40 @@ final class SectionReconciler<T> {
                 .toList();
     }
 
+    List<String> lockouts() {
+        return entries.keySet().stream()
+                .flatMap(name -> merge(name).lockouts().stream())
+                .toList();
+    }
+
+    List<String> remainingAccess() {
+        List<String> unmanaged = isCovered() && section.access().hasLogins() ? surplus() : List.of();
+        return Stream.concat(managedNames().stream(), unmanaged.stream())
+                .flatMap(name -> merge(name).remainingAccess().stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the writes that bring the records of this section up to date. */
+    List<Change.Op> recordUpdates() {
+        return managedNames().stream()
+                .flatMap(name -> recordUpdate(name, null).stream())
+                .toList();
+    }
+
+    private List<Change.Op> recordUpdate(String name, @Nullable EntryMerge<T> before) {
+        if (!file.keepsRecords()) {
+            return List.of();
+        }
+        AppliedEntry next = merge(name).record(before);
+        return next.equals(recorded(name)) ? List.of() : List.of(next.toWrite(section.name(), key(name)));
+    }
+
     void apply() throws ConsoleException, IOException {
-        for (DeclaredEntry entry : entries.values()) {
-            SettingChange change = compare(entry.name()).change();
+        for (String name : managedNames()) {
+            SettingChange change = isWritten(name) ? compare(name).change() : null;
             if (change != null) {
-                apply(entry, change);
+                apply(compare(name).entry(), change);
             }
         }
     }
@@ -255,9 +370,11 @@ final class SectionReconciler<T> {
                                 .mapToInt(entry::lineOf)
                                 .min()
                                 .orElse(entry.line());
+                EntryMerge<T> before = merge(entry.name());
                 for (Map<String, List<String>> arguments : calls(template, comparison, differing)) {
                     file.run(template.command(), template.call(section, arguments), planned, line);
                 }
+                file.record(recordUpdate(entry.name(), before));
                 rest = compare(entry.name()).change();
                 if (rest == null) {
                     return;
@@ -281,7 +398,7 @@ final class SectionReconciler<T> {
         String field = template.fields().iterator().next();
         List<String> items = template.action() == Action.ADD_ITEMS
                 ? comparison.missingItems(field)
-                : comparison.identities(field, comparison.surplusItems(field));
+                : comparison.identities(field, comparison.surplusItems(field, true));
         List<Map<String, List<String>>> calls = new ArrayList<>();
         for (int from = 0; from < items.size(); from += template.maxItems()) {
             arguments.put(field, items.subList(from, Math.min(items.size(), from + template.maxItems())));
@@ -291,10 +408,8 @@ final class SectionReconciler<T> {
     }
 
     void prune() throws ConsoleException, IOException {
-        if (declared == null || !prunes()) {
-            return;
-        }
-        for (String name : surplus()) {
+        for (String name : removedNames()) {
+            EntryMerge<T> before = merge(name);
             for (CommandTemplate template : templates) {
                 EntryComparison<T> comparison = compare(name);
                 if (template.action() == Action.REMOVE && comparison.stored() != null) {
@@ -302,9 +417,10 @@ final class SectionReconciler<T> {
                             template.command(),
                             template.call(section, comparison.arguments(template, Set.of())),
                             removal(name),
-                            declared.line());
+                            line());
                 }
             }
+            file.record(recordUpdate(name, before));
         }
     }
 }

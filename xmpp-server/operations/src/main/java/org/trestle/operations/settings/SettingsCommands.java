@@ -7,7 +7,9 @@ import java.util.Map;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingsSection;
+import org.trestle.admin.capability.StoredSecret;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.cluster.api.TableKind;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.config.HoconValue;
 import org.trestle.runtime.console.CommandDefinition;
@@ -21,19 +23,39 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code settings} commands, with which the settings of a cluster are kept in one file. */
 public final class SettingsCommands {
-    public static final Capability DECLARATION =
-            Capability.builder().commands(SettingsCommands::definitions).build();
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(SettingsCommands::definitions)
+            // A rollback must not forget which secrets were revoked.
+            .table(AppliedEntry.TABLE, TableKind.DURABLE_STATE)
+            .secret(StoredSecret.of(
+                            "settings-file",
+                            "only hashes are stored, but put the new secrets into the files that it refers to; \"settings diff <file>\" names the outdated ones",
+                            AppliedEntry.TABLE)
+                    .inRows(row -> !AppliedEntry.decode(row).secrets().isEmpty()))
+            .build();
 
     private static final Duration MAX_WAIT_FOR_OTHERS = Duration.ofMinutes(5);
-    private static final String USAGE = "<file> [" + Reconciler.PRUNE + "]";
 
-    private record Report(List<SettingChange> changes, List<String> kept, List<String> notCompared) {
+    private record Report(
+            List<SettingChange> changes,
+            List<String> kept,
+            List<String> notCompared,
+            List<String> lockouts,
+            List<String> remainingAccess) {
+        static Report of(List<SettingChange> changes, Reconciler file) throws ConsoleException {
+            return new Report(changes, file.kept(), file.notCompared(), file.lockouts(), file.remainingAccess());
+        }
+
         String text(String summary) {
             StringBuilder text = new StringBuilder();
             changes.forEach(change -> text.append(change.text()));
             kept.forEach(
                     setting -> text.append("kept, although not in the file: " + TerminalEscaper.of(setting) + "\n"));
             notCompared.forEach(setting -> text.append("not compared: " + TerminalEscaper.of(setting) + "\n"));
+            lockouts.forEach(setting -> text.append(
+                    "WARNING: not applied, because it may undo a revocation: " + TerminalEscaper.of(setting) + "\n"));
+            remainingAccess.forEach(setting -> text.append(
+                    "WARNING: access remains, although not in the file: " + TerminalEscaper.of(setting) + "\n"));
             return text + summary + changes.size() + "\n";
         }
     }
@@ -48,6 +70,7 @@ public final class SettingsCommands {
 
     public static void install(NodeContext node, List<Capability> capabilities) {
         node.hooks().addCommands(definitions(), new SettingsCommands(node, capabilities));
+        node.hooks().add(new GuessableSecretCheck(node, capabilities));
         node.hooks().setChangeDetectors(new ChangeDetectors(node, capabilities)::of);
     }
 
@@ -64,14 +87,14 @@ public final class SettingsCommands {
                 // This command requires write permission although it changes nothing, because it compares secrets.
                 CommandDefinition.change(
                         "settings diff",
-                        USAGE,
+                        ApplyOptions.USAGE,
                         "checks a settings file, and shows what applying it would change",
                         report("differs", "Settings that differ: "),
                         SettingsCommands::diff),
                 CommandDefinition.change(
                         "settings apply",
-                        USAGE,
-                        "makes the cluster match a settings file; --prune: also deletes the entries that the file's sections lack",
+                        ApplyOptions.USAGE,
+                        "makes the cluster match a settings file; --prune-managed: also removes what was deleted from the file; --prune: all that its sections lack; lockouts remain except for NAMES (a,b or all)",
                         report("changed", "SUCCESS: settings changed: "),
                         SettingsCommands::apply));
     }
@@ -83,6 +106,8 @@ public final class SettingsCommands {
                 .with("changes", OutputSchema.list(SettingChange.FIELDS), Report::changes)
                 .with("kept", OutputSchema.list(OutputSchema.TEXT), Report::kept)
                 .with("notCompared", OutputSchema.list(OutputSchema.TEXT), Report::notCompared)
+                .with("lockouts", OutputSchema.list(OutputSchema.TEXT), Report::lockouts)
+                .with("remainingAccess", OutputSchema.list(OutputSchema.TEXT), Report::remainingAccess)
                 .withText(report -> report.text(summary));
     }
 
@@ -103,25 +128,38 @@ public final class SettingsCommands {
 
     private Report diff(ConsoleRequest request) throws ConsoleException, IOException {
         Reconciler file = read(request);
-        return new Report(file.plan(), file.kept(), file.notCompared());
+        return Report.of(file.plan(), file);
     }
 
     private Report apply(ConsoleRequest request) throws ConsoleException, IOException {
         Reconciler file = read(request);
-        // A file without differences needs no lock, and so writes nothing to the log.
-        List<SettingChange> changes = file.plan().isEmpty()
-                ? List.of()
-                : DestructiveOperationLock.runInTurn(
-                        node.cluster(), "settings apply", MAX_WAIT_FOR_OTHERS, file::apply);
-        return new Report(changes, file.kept(), file.notCompared());
+        // A file that is applied and recorded needs no lock, and so writes nothing to the log.
+        List<SettingChange> changes =
+                file.plan().isEmpty() && file.recordUpdates().isEmpty()
+                        ? List.of()
+                        : DestructiveOperationLock.runInTurn(
+                                node.cluster(), "settings apply", MAX_WAIT_FOR_OTHERS, file::apply);
+        return Report.of(changes, file);
     }
 
     private Reconciler read(ConsoleRequest request) throws ConsoleException, IOException {
+        ApplyOptions options = ApplyOptions.of(request);
         List<SettingsSection<?>> sections = Capability.settingsOf(capabilities);
         Mistakes mistakes = new Mistakes(SettingsFileReader.nameOf(request));
         Map<String, DeclaredSection> declared = new SettingsFileReader(request, mistakes).read(sections);
         mistakes.requireNone(request);
-        return new Reconciler(
-                node, request, mistakes, new CommandDispatcher(node.hooks().commands()), sections, declared);
+        Reconciler file = new Reconciler(
+                node,
+                request,
+                options,
+                mistakes,
+                new CommandDispatcher(node.hooks().commands()),
+                sections,
+                declared);
+        if (options.pruneManaged() && !file.keepsRecords()) {
+            request.progress("WARNING: " + ApplyOptions.PRUNE_MANAGED
+                    + " removes nothing until all nodes are upgraded, and the file has then been applied once");
+        }
+        return file;
     }
 }

@@ -58,7 +58,16 @@ public final class AccountSections {
         }
 
         boolean hasPassword(String password) {
-            return matches(ReplicatedAccountStore.storedKeys(node.cluster().tables(), jid), password);
+            return matches(keys(), password);
+        }
+
+        @Nullable
+        ScramKeys keys() {
+            return ReplicatedAccountStore.storedKeys(node.cluster().tables(), jid);
+        }
+
+        boolean isDisabled() {
+            return node.accounts().status(jid).disabled();
         }
     }
 
@@ -103,7 +112,26 @@ public final class AccountSections {
                 .toggle("ssh", "user ssh enable <>", "user ssh disable <>")
                 .addItems("user key add <> <ssh-keys>")
                 .removeItems("user key del <> <ssh-keys>")
-                .remove("user del <>");
+                .remove("user del <>")
+                .checkRemoval(AccountSections::requireSuccessor)
+                .withAccess(access -> access.logins()
+                        .revocable("role", "audit")
+                        .revocable("ssh", false)
+                        .version("password", each -> versionOf(OperatorAccountStore.keys(each.tables(), each.name()))));
+    }
+
+    private static @Nullable String versionOf(@Nullable ScramKeys keys) {
+        return keys == null || keys.all().isEmpty() ? null : keys.all().get(0).version();
+    }
+
+    private static void requireSuccessor(Draft<StoredOperator> removed) throws ConsoleException {
+        boolean admin = removed.text("role").equals("admin");
+        if (removed.remainingNames().stream()
+                .noneMatch(other ->
+                        !admin || removed.text("operators", other, "role").equals("admin"))) {
+            throw new ConsoleException("this would delete the last operator" + (admin ? " with the role admin" : "")
+                    + "; add another to the file, or run \"user del " + removed.name() + "\"");
+        }
     }
 
     private static View<StoredOperator> operatorsOf(NodeContext node) {
@@ -139,7 +167,12 @@ public final class AccountSections {
                 .when("ldap", false)
                 .change("xmpp user passwd <>")
                 .change("xmpp oidc link <> <oidc-subject>")
-                .toggle("admin", "xmpp admin add <>", "xmpp admin del <>");
+                .toggle("admin", "xmpp admin add <>", "xmpp admin del <>")
+                .withAccess(access -> access.logins()
+                        .grant("admin", false)
+                        .version("password", each -> versionOf(each.keys()))
+                        .disabledIf(StoredAccount::isDisabled)
+                        .mayBeReplacedIf(StoredAccount::isDisabled));
     }
 
     private static View<StoredAccount> accountsOf(NodeContext node) {

@@ -98,7 +98,8 @@ public final class XmppSections {
                         domain.node().callBridges(), domain.node().settings(), domain.name()))
                 .put("xmpp multi_domain add <> <key> <certificate>")
                 .toggle("anonymous", "xmpp anonymous enable <>", "xmpp anonymous disable <>")
-                .remove("xmpp multi_domain del <>");
+                .remove("xmpp multi_domain del <>")
+                .withAccess(access -> access.grant("anonymous", false));
     }
 
     private static SettingsSection<?> callBridges() {
@@ -115,7 +116,8 @@ public final class XmppSections {
                 .change("xmpp callbridge set-secret <>")
                 .toggle("manages-users", "xmpp callbridge grant <>", "xmpp callbridge withdraw <>")
                 .toggle("handover", "xmpp callbridge handover <> on", "xmpp callbridge handover <> off")
-                .remove("xmpp callbridge del <>");
+                .remove("xmpp callbridge del <>")
+                .withAccess(access -> access.logins().grant("manages-users", false));
     }
 
     private static View<Bridge> bridgesOf(NodeContext node) {

@@ -33,10 +33,12 @@ public record DiagnosticFinding(
         /** Findings about the network path between the endpoints. */
         NETWORK,
         /**
-         * Findings about whether clients trust a certificate that is otherwise valid. They are listed last, because
+         * Findings about whether clients trust a certificate that is otherwise valid. They are listed late, because
          * users can choose to accept an untrusted certificate.
          */
-        TRUST
+        TRUST,
+        /** Findings about secrets that work but are weak. They explain no other problem. */
+        STRENGTH
     }
 
     public static final OutputFields<DiagnosticFinding> FIELDS = OutputFields.<DiagnosticFinding>of()

@@ -27,6 +27,7 @@ import org.trestle.feature.calls.space.JoinPageImageStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.feature.groups.Group;
 import org.trestle.feature.groups.GroupSections;
 import org.trestle.feature.groups.GroupStore;
@@ -113,7 +114,9 @@ final class SpaceSections {
                         each -> each.space().get(MeetingSpaceField.SECONDARY_URI))
                 .field(
                         "passcode",
-                        SECRET.parsedBy(MeetingSpaceField.PASSCODE::validate).orNone(),
+                        SECRET.parsedBy(MeetingSpaceField.PASSCODE::validate)
+                                .with(Trait.PIN)
+                                .orNone(),
                         each -> each.space().get(MeetingSpaceField.PASSCODE))
                 .field("owner", ACCOUNT.orNone(), each -> each.space().get(MeetingSpaceField.OWNER_JID))
                 .field(
@@ -135,7 +138,13 @@ final class SpaceSections {
                 .check(SpaceSections::checkAddresses)
                 .add("space add <name> --uri=<uri>")
                 .change("space set <id>")
-                .remove("space del <id>");
+                .remove("space del <id>")
+                .identifiedBy(each -> each.space().id())
+                .sparing(each -> each.space().get(MeetingSpaceField.BOOKED) != null)
+                .withAccess(access -> access.grant("owner", null)
+                        .grant("owner-group", null)
+                        .grant("admit-users", false)
+                        .mayBeReplacedIf(each -> SpaceAccessEditor.mayHaveGeneratedPasscode(each.space())));
     }
 
     private static SettingType typeOf(MeetingSpaceField field) {
@@ -198,7 +207,16 @@ final class SpaceSections {
         if (!group.isEmpty() && !group.contains("@") && !space.exists("groups", group)) {
             throw new ConsoleException("add " + group + " to the section groups, or correct the name");
         }
-        if (space.text("waiting-room").equals("true") && space.text("owner").isEmpty() && group.isEmpty()) {
+        // A dismissal can leave a waiting room without an owner, which must not block other changes.
+        StoredSpace stored = space.stored();
+        boolean orphaned = stored != null
+                && stored.space().hasWaitingRoom()
+                && stored.owners() == null
+                && stored.space().get(MeetingSpaceField.OWNER_JID) == null;
+        if (!orphaned
+                && space.text("waiting-room").equals("true")
+                && space.text("owner").isEmpty()
+                && group.isEmpty()) {
             throw new ConsoleException("a waiting room needs an owner or an owner-group, who admits the guests");
         }
     }

@@ -32,6 +32,8 @@ public enum MeetingSpaceField {
     ADMIT_USERS("admitUsers", "admission of users"),
     /** Whether the owner has created the space, which is then deleted with the owner's account. */
     PERSONAL("personal", "personal space"),
+    /** Whether a program has created the space through {@code /api/v1}. {@code settings apply --prune} keeps such a space. */
+    BOOKED("booked", "booked space"),
     /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
     CDR_TAG("cdrTag", "CDR tag"),
     /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
@@ -58,7 +60,7 @@ public enum MeetingSpaceField {
 
     /** Returns whether {@code /api/v1/coSpaces} has this field. */
     public boolean isInApiV1() {
-        return this != WAITING_ROOM && this != ADMIT_USERS && this != PERSONAL && this != OWNER_GROUP;
+        return this != WAITING_ROOM && this != ADMIT_USERS && this != PERSONAL && this != BOOKED && this != OWNER_GROUP;
     }
 
     String label() {
@@ -126,7 +128,7 @@ public enum MeetingSpaceField {
                         value,
                         SECRET_FORMAT.matcher(value).matches(),
                         "8 to 100 ASCII letters, digits, dots, hyphens or underscores");
-            case NON_MEMBER_ACCESS, WAITING_ROOM, ADMIT_USERS, PERSONAL ->
+            case NON_MEMBER_ACCESS, WAITING_ROOM, ADMIT_USERS, PERSONAL, BOOKED ->
                 require(value, value.equals("true") || value.equals("false"), "true or false");
             case OWNER_JID -> {
                 Jid owner = Jid.parse(value);

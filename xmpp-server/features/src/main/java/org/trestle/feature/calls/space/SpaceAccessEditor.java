@@ -96,6 +96,12 @@ public final class SpaceAccessEditor {
         });
     }
 
+    /** Returns whether the passcode has the form of those that {@link #replaceCredentials} generates. */
+    public static boolean mayHaveGeneratedPasscode(MeetingSpace space) {
+        String passcode = space.get(MeetingSpaceField.PASSCODE);
+        return passcode != null && passcode.matches("[0-9]{" + MIN_NEW_PASSCODE_DIGITS + ",}");
+    }
+
     private Map<MeetingSpaceField, String> withNewCredentials(Map<MeetingSpaceField, String> before) {
         Map<MeetingSpaceField, String> values = new HashMap<>(before);
         values.put(MeetingSpaceField.SECRET, spaces.newSecret());

@@ -59,7 +59,8 @@ final class FederationSections {
                 .when("allow", true)
                 .put("xmpp federation deny <>")
                 .when("allow", false)
-                .remove("xmpp federation remove <>");
+                .remove("xmpp federation remove <>")
+                .withAccess(access -> access.grant("any-certificate", false));
     }
 
     private static String address(DomainRule.Route route) {
@@ -118,6 +119,7 @@ final class FederationSections {
                 .field("outbound", choice("direct", "edge"), policy -> policy.throughEdge() ? "edge" : "direct")
                 .change("xmpp federation networks <networks>")
                 .change("xmpp federation outbound <outbound>")
-                .change("xmpp federation mode <mode>");
+                .change("xmpp federation mode <mode>")
+                .withAccess(access -> access.grant("mode", "off").grant("networks", null));
     }
 }

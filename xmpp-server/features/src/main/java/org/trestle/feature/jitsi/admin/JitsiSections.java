@@ -142,7 +142,9 @@ final class JitsiSections {
                 .field("issuer", TEXT.required(), TokenSettings::issuer)
                 .field(
                         "key",
-                        keyFile(JitsiSections::tokenKey),
+                        keyFile(JitsiSections::tokenKey)
+                                .comparedBy(JitsiSections::tokenKey)
+                                .with(SettingType.Trait.CREDENTIAL),
                         TokenSettings::key,
                         (tokens, content) -> tokenKey(content).equals(tokens.key()))
                 .field("guests", FLAG, TokenSettings::guests)
@@ -155,7 +157,8 @@ final class JitsiSections {
                         (tokens, names) -> tokens.accepting(tokens.otherIssuers(), List.of(names.split(",")))
                                 .equals(tokens))
                 .put("xmpp jitsi tokens enable <> <issuer> <key>")
-                .remove("xmpp jitsi tokens disable <>");
+                .remove("xmpp jitsi tokens disable <>")
+                .withAccess(access -> access.grant("guests", false).grant("other-issuers", null));
     }
 
     private static SettingsSection<?> files() {
@@ -167,7 +170,7 @@ final class JitsiSections {
                 .storedIn(FileTokenKey.TABLE)
                 .field(
                         "key",
-                        keyFile(JitsiSections::fileKey),
+                        keyFile(JitsiSections::fileKey).with(SettingType.Trait.CREDENTIAL),
                         FileTokenKey::encoded,
                         (key, content) -> fileKey(content).equals(key.encoded()))
                 .field("issuer", TEXT, FileTokenKey::issuer)

@@ -122,7 +122,7 @@ public final class RoomSections {
                 .change("xmpp room defaults set");
     }
 
-    /** Rooms and affiliations are never pruned, because a room holds messages, and its moderators give affiliations too. */
+    /** Rooms and bans are never pruned. Other affiliations are only if the file has given them, because moderators give them too. */
     private static SettingsSection<?> rooms(OwnAffiliations affiliations) {
         SettingType text =
                 SettingType.text(RoomModerationCommands.MAX_SETTING_CHARS).unsetBy("");
@@ -161,7 +161,12 @@ public final class RoomSections {
                 .addItems("xmpp room affiliate <> <owners> owner")
                 .addItems("xmpp room affiliate <> <admins> admin")
                 .addItems("xmpp room affiliate <> <members> member")
-                .addItems("xmpp room affiliate <> <outcasts> outcast");
+                .addItems("xmpp room affiliate <> <outcasts> outcast")
+                .removeItems("xmpp room affiliate <> <owners> none")
+                .removeItems("xmpp room affiliate <> <admins> none")
+                .removeItems("xmpp room affiliate <> <members> none")
+                .sparingItems()
+                .withAccess(access -> access.neverEmpty("owners"));
     }
 
     /** A room that no user has created is recorded as its own creator. */

@@ -1,0 +1,189 @@
+package org.trestle.operations.settings;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SettingType;
+import org.trestle.admin.capability.SettingType.Trait;
+import org.trestle.admin.capability.SettingsSection;
+import org.trestle.admin.capability.SettingsSection.Field;
+import org.trestle.admin.capability.SettingsSection.View;
+import org.trestle.auth.csv.SecretPlaceholders;
+import org.trestle.base.crypto.Digests;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Lets the doctor name the stored secrets that are placeholders or weak, whichever command has set them. It never says what
+ * such a secret is. A hashed password can only be compared with a few guesses, so the results of those are cached. Thread-safe.
+ */
+final class GuessableSecretCheck implements Subsystem {
+    private static final int MIN_CHARS = 8;
+    private static final int MAX_NAMES_SHOWN = 20;
+    private static final int MAX_CACHED = 10_000;
+    private static final Duration MAX_GUESSING_TIME = Duration.ofSeconds(2);
+
+    /** A file that is this long holds a key, whose text begins with a header by design. */
+    private static final int MIN_KEY_FILE_CHARS = 100;
+
+    private static final List<String> COMMON_HEADERS = List.of(
+            "$ANSIBLE_VAULT;1.1;AES256",
+            "# Ansible managed",
+            "#",
+            "{",
+            "---",
+            "Ansible managed",
+            "!vault |",
+            "-----BEGIN AGE ENCRYPTED FILE-----",
+            "-----BEGIN PGP MESSAGE-----",
+            "null",
+            "{{ password }}",
+            "{{ admin_password }}",
+            "${ADMIN_PASSWORD}");
+    private static final List<String> COMMON_PASSWORDS =
+            List.of("admin", "password", "changeme", "secret", "trestle", "test", "1234", "123456", "12345678");
+
+    private enum Verdict {
+        PLACEHOLDER,
+        WEAK,
+        UNCHECKED,
+        NOT_GUESSED
+    }
+
+    private final NodeContext node;
+    private final List<Capability> capabilities;
+
+    /** The keys are hashes of the secrets' versions. */
+    private final Map<String, Verdict> cache = new ConcurrentHashMap<>();
+
+    GuessableSecretCheck(NodeContext node, List<Capability> capabilities) {
+        this.node = node;
+        this.capabilities = capabilities;
+    }
+
+    @Override
+    public String name() {
+        return "stored secrets";
+    }
+
+    @Override
+    public Set<HealthCheckCategory> diagnosedFunctions() {
+        return Set.of();
+    }
+
+    @Override
+    public List<DiagnosticFinding> findings() throws ConsoleException {
+        List<SettingsSection<?>> sections = Capability.settingsOf(capabilities);
+        long deadline = System.nanoTime() + MAX_GUESSING_TIME.toNanos();
+        Map<Verdict, List<String>> found = new TreeMap<>();
+        for (SettingsSection<?> section : sections) {
+            check(section, deadline, found);
+        }
+        return found.entrySet().stream()
+                .flatMap(each -> Stream.ofNullable(finding(each.getKey(), each.getValue())))
+                .toList();
+    }
+
+    private <T> void check(SettingsSection<T> section, long deadline, Map<Verdict, List<String>> found)
+            throws ConsoleException {
+        for (Field<T> field : section.fields().values()) {
+            if (!field.type().is(Trait.CREDENTIAL)) {
+                continue;
+            }
+            View<T> view = section.read(node);
+            for (String name : new TreeSet<>(view.names().get())) {
+                T stored = view.finder().of(name);
+                String version = stored == null ? "" : section.access().versionOf(field, stored);
+                if (stored != null && !version.isEmpty()) {
+                    Verdict verdict = section.access().isReadable(field.name())
+                            ? judge(field.type(), name, version)
+                            : guess(field, name, stored, version, deadline);
+                    found.computeIfAbsent(verdict, first -> new ArrayList<>())
+                            .add(SettingsFileWriter.path(section, name, field.name()));
+                }
+            }
+        }
+    }
+
+    private static Verdict judge(SettingType type, String name, String secret) {
+        if (type.is(Trait.CONTENT) && secret.length() >= MIN_KEY_FILE_CHARS) {
+            return Verdict.NOT_GUESSED;
+        }
+        if (SecretPlaceholders.describe(secret) != null) {
+            return Verdict.PLACEHOLDER;
+        }
+        boolean weak = COMMON_PASSWORDS.contains(secret.toLowerCase(Locale.ROOT))
+                || secret.equalsIgnoreCase(name)
+                || secret.chars().distinct().count() == 1
+                || (secret.length() < MIN_CHARS && !type.is(Trait.PIN));
+        return weak ? Verdict.WEAK : Verdict.NOT_GUESSED;
+    }
+
+    private <T> Verdict guess(Field<T> field, String name, T stored, String version, long deadline)
+            throws ConsoleException {
+        String key = Digests.sha256Hex(version);
+        Verdict known = cache.get(key);
+        if (known != null || System.nanoTime() - deadline > 0) {
+            return Objects.requireNonNullElse(known, Verdict.UNCHECKED);
+        }
+        String user = name.replaceFirst("@.*", "");
+        Set<String> guesses = new LinkedHashSet<>(COMMON_PASSWORDS);
+        guesses.addAll(COMMON_HEADERS);
+        guesses.addAll(List.of(user, "{{ " + user + "_password }}"));
+        Verdict verdict = Verdict.NOT_GUESSED;
+        for (String guess : guesses) {
+            if (Objects.requireNonNull(field.matcher()).matches(stored, guess)) {
+                verdict = judge(field.type(), user, guess);
+                break;
+            }
+        }
+        if (cache.size() >= MAX_CACHED) {
+            cache.clear();
+        }
+        cache.put(key, verdict);
+        return verdict;
+    }
+
+    private static @Nullable DiagnosticFinding finding(Verdict verdict, List<String> settings) {
+        String names = settings.stream().limit(MAX_NAMES_SHOWN).collect(Collectors.joining(", "))
+                + (settings.size() > MAX_NAMES_SHOWN ? " and " + (settings.size() - MAX_NAMES_SHOWN) + " more" : "");
+        return switch (verdict) {
+            case PLACEHOLDER ->
+                new DiagnosticFinding(
+                        Layer.LOGIN,
+                        Set.of(),
+                        "these secrets are the header of a file, a comment or a template, so anybody can guess them: "
+                                + names,
+                        "correct their files and set them again now, for example with \"settings apply <file>\"; then check who has used them");
+            case WEAK ->
+                new DiagnosticFinding(
+                        Layer.STRENGTH,
+                        Set.of(),
+                        "these secrets are weak: " + names,
+                        "they keep working, but replace them with random ones; \"xmpp cluster secrets list\" names the commands");
+            case UNCHECKED ->
+                DiagnosticFinding.notVerified(
+                        Layer.STRENGTH,
+                        Set.of(),
+                        "there was no time to test these passwords: " + names,
+                        "run \"xmpp doctor\" again on this node, which continues with them");
+            case NOT_GUESSED -> null;
+        };
+    }
+}

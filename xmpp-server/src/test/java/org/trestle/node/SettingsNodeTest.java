@@ -1,0 +1,92 @@
+package org.trestle.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.node.BackupTerminal.assertContains;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The parts of the settings file's protection that need the doctor, the HTTP API, rooms or the cluster's CA. */
+@Tag("slow")
+final class SettingsNodeTest extends RunningNodeFixture {
+    private final SettingsOperator operator = new SettingsOperator();
+
+    @BeforeEach
+    void start(@TempDir Path place) throws Exception {
+        node = startNode(place);
+        run("domain example.com");
+        run("enable");
+        run("trestle user add weak admin");
+    }
+
+    @AfterEach
+    void stop() {
+        node.close();
+    }
+
+    private boolean apply(String text, String options) throws IOException {
+        return operator.apply(node.commands(), text, options);
+    }
+
+    private void post(String path, String form) throws Exception {
+        assertEquals(
+                200, send("POST", path, form, withForm(basic("weak"))).status().code());
+    }
+
+    private String doctor() throws IOException {
+        String report;
+        do {
+            report = operator.attempt(node.commands(), "xmpp doctor").text();
+        } while (report.contains("no time to test"));
+        return report;
+    }
+
+    @Test
+    void theDoctorNamesGuessableSecretsUntilTheFileHasReplacedThem() throws Exception {
+        post("/api/v2/user/add", "name=ops&value=admin&password=%23+Ansible+managed");
+        post("/api/v2/xmpp/callbridge/add-secret", "name=cb1&secret=%7B%7B+bridge+%7D%7D");
+        run("trestle space add pin --passcode 4711");
+        String report = doctor();
+        assertContains("anybody can guess them: call-bridges.cb1.secret, operators.ops.password\n", report);
+        assertContains("weak: operators.weak.password\n", report);
+        assertFalse(report.contains("Ansible"), report);
+        apply(
+                "call-bridges.cb1.secret.file = secret, operators { ops.password.file = secret, weak.password.file = secret }",
+                "");
+        assertFalse(doctor().contains("these secrets"));
+    }
+
+    @Test
+    void bookedSpacesAndReplacedPasscodesSurvive() throws Exception {
+        String file = "spaces { a.passcode.file = secret, b.passcode = null }";
+        apply(file, "");
+        post("/api/v1/coSpaces", "name=Booked&uri=booked&callId=7");
+        String export = run("trestle settings export");
+        run("cluster secrets replace --force");
+        assertFalse(apply(file, " --prune --prune-managed"));
+        assertFalse(apply(export, " --name export.conf"));
+    }
+
+    @Test
+    void aBanLastsAndOnlyTheFilesAffiliationsEnd() throws Exception {
+        String room = "a@conference.example.com";
+        String file = "rooms.\"" + room + "\".members = [\"banned@b.example\", \"promoted@b.example\"]";
+        apply(file, "");
+        run("room affiliate " + room + " banned@b.example outcast");
+        run("room affiliate " + room + " promoted@b.example admin");
+        run("room affiliate " + room + " invited@b.example member");
+        assertTrue(apply(file, ""));
+        assertFalse(apply("rooms.\"" + room + "\".members = []", " --prune"));
+        assertTrue(apply("rooms {}", " --prune-managed"));
+        assertContains(
+                "admins = []\n    members = [\"invited@b.example\"]\n    outcasts = [\"banned@b.example\"]",
+                run("trestle settings export"));
+    }
+}
