@@ -4,13 +4,9 @@ import ch.qos.logback.classic.Level;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +22,11 @@ public final class Campaign {
     /** Matches the names of the themes whose seeds run. The other seeds are skipped. */
     private static final String THEMES = System.getProperty("trestle.themes", ".*");
 
+    private static final boolean INSTANCES = Boolean.getBoolean("trestle.instances");
+
+    /** A campaign with this many seeds of all themes must reach every mechanism. */
+    static final int MIN_SEEDS_FOR_MECHANISMS = 500;
+
     private Campaign() {}
 
     public static void main(String[] arguments) throws ReflectiveOperationException, IOException {
@@ -40,8 +41,7 @@ public final class Campaign {
                 ? List.of()
                 : Arrays.stream(defect.split(",", -1)).map(Defect::valueOf).toList();
         ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
-        Simulator simulator = Simulator.load(
-                Boolean.getBoolean("trestle.instances") ? InstanceScenario.Runner.class : Scenario.Runner.class);
+        Simulator simulator = Simulator.load(INSTANCES ? InstanceScenario.Runner.class : Scenario.Runner.class);
         if (isTrace) {
             for (String seed : arguments[1].split(",", -1)) {
                 System.out.println(simulator.run(Long.parseLong(seed), defect, System.out::println));
@@ -54,52 +54,38 @@ public final class Campaign {
             defects.forEach(each -> System.out.println(each + ": " + find(simulator, each, first, count)));
             return;
         }
-        long failed = 0;
-        long events = 0;
-        long excused = 0;
-        Map<String, Integer> excusedSeeds = new TreeMap<>();
-        Map<String, Integer> excusedViolations = new TreeMap<>();
+        CampaignTotals totals = run(simulator, first, count);
+        boolean lacksMechanisms = false;
+        if (!INSTANCES) {
+            totals.printMechanisms();
+            lacksMechanisms = count >= MIN_SEEDS_FOR_MECHANISMS
+                    && THEMES.equals(".*")
+                    && !totals.unreached().isEmpty();
+        }
+        if (lacksMechanisms) {
+            System.out.println("the campaign FAILS: no seed has reached " + totals.unreached()
+                    + "; extend the workload, or update Mechanism if the code has moved");
+        }
+        System.exit(totals.hasFailures() || lacksMechanisms ? 1 : 0);
+    }
+
+    private static CampaignTotals run(Simulator simulator, long first, long count) throws IOException {
+        CampaignTotals totals = new CampaignTotals();
         long seed = first - 1;
         for (long done = 1; done <= count; done++) {
             seed = nextSeed(seed);
             Simulator.Outcome outcome = simulator.run(seed, "", null);
-            events += outcome.events();
-            excused += outcome.excuses().isEmpty() ? 0 : 1;
-            outcome.excuses().forEach((name, times) -> {
-                excusedSeeds.merge(name, 1, Integer::sum);
-                excusedViolations.merge(name, times, Integer::sum);
-            });
+            totals.add(outcome);
             if (!outcome.problems().isEmpty()) {
-                failed++;
-                System.out.println("seed " + outcome.seed() + " " + outcome.faults() + " FAILS: "
+                System.out.println("seed " + seed + " " + outcome.faults() + " FAILS: "
                         + outcome.problems().get(0));
-                saveTrace(simulator, outcome.seed());
+                saveTrace(simulator, seed);
             }
             if (done % PROGRESS_SEEDS == 0 || done == count) {
-                System.out.printf(
-                        Locale.ROOT,
-                        "seeds %d to %d: %d failed, %d with an excuse, %d events checked in %d s of CPU time%n",
-                        first,
-                        outcome.seed(),
-                        failed,
-                        excused,
-                        events,
-                        ProcessHandle.current()
-                                .info()
-                                .totalCpuDuration()
-                                .orElse(Duration.ZERO)
-                                .toSeconds());
-                for (Excuse excuse : Excuse.values()) {
-                    System.out.printf(
-                            Locale.ROOT,
-                            "  %-26s %6d violations in %5d seeds%n",
-                            excuse,
-                            excusedViolations.getOrDefault(excuse.name(), 0),
-                            excusedSeeds.getOrDefault(excuse.name(), 0));
-                }
+                totals.print(first, seed);
             }
         }
-        System.exit(failed == 0 ? 0 : 1);
+        return totals;
     }
 
     /** Describes the first seed that fails only with the defect. */

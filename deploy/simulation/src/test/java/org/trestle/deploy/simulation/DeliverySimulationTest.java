@@ -28,8 +28,14 @@ class DeliverySimulationTest {
 
     static void assertPasses(Simulator simulator, long firstSeed, int count) {
         for (long seed = firstSeed; seed < firstSeed + count; seed++) {
-            assertEquals(List.of(), simulator.run(seed, "", null).problems(), "see: deploy/simulate trace " + seed);
+            assertPasses(simulator, seed);
         }
+    }
+
+    static Simulator.Outcome assertPasses(Simulator simulator, long seed) {
+        Simulator.Outcome outcome = simulator.run(seed, "", null);
+        assertEquals(List.of(), outcome.problems(), "see: deploy/simulate trace " + seed);
+        return outcome;
     }
 
     @Test

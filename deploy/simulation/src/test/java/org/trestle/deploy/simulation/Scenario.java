@@ -18,6 +18,7 @@ import org.trestle.deploy.simulation.cluster.Engine;
 import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
+import org.trestle.deploy.simulation.loader.Mechanism;
 import org.trestle.deploy.simulation.loader.Patches;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.deploy.simulation.workload.History;
@@ -58,7 +59,13 @@ final class Scenario {
                 digest = 31 * digest + event.micros() + event.arguments().hashCode();
             }
             return new Outcome(
-                    seed, List.copyOf(world.problems()), scenario.injected, scenario.excuses, events.size(), digest);
+                    seed,
+                    List.copyOf(world.problems()),
+                    scenario.injected,
+                    scenario.excuses,
+                    Mechanism.reached(),
+                    events.size(),
+                    digest);
         }
     }
 
@@ -121,6 +128,7 @@ final class Scenario {
         // Otherwise all presence would be so recent that a session gets it again when it moves.
         allNodes.forEach(node -> node.agePresence(DEPARTURE_RETENTION));
         Patches.enableDefects();
+        Mechanism.forgetReached();
         workload.start();
         for (int episodes = 1 + world.random().nextInt(2);
                 episodes > 0 && world.problems().isEmpty();

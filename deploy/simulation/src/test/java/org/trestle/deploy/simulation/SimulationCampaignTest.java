@@ -1,9 +1,11 @@
 package org.trestle.deploy.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -11,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.deploy.simulation.loader.Defect;
+import org.trestle.deploy.simulation.loader.Mechanism;
 
 /** Runs more seeds than {@link DeliverySimulationTest}, and checks that the simulation finds injected defects. */
 @Tag("slow")
@@ -27,8 +30,17 @@ class SimulationCampaignTest {
     }
 
     @Test
-    void fixedSeedsKeepTheGuarantee() {
-        DeliverySimulationTest.assertPasses(simulator, 1, FIXED_SEEDS);
+    void fixedSeedsKeepTheGuaranteeAndReachEveryMechanism() {
+        CampaignTotals totals = new CampaignTotals();
+        assertEquals(List.of(Mechanism.values()), totals.unreached());
+        for (long seed = 1;
+                seed <= FIXED_SEEDS
+                        || (seed <= Campaign.MIN_SEEDS_FOR_MECHANISMS
+                                && !totals.unreached().isEmpty());
+                seed++) {
+            totals.add(DeliverySimulationTest.assertPasses(simulator, seed));
+        }
+        assertEquals(List.of(), totals.unreached(), "no seed has reached these mechanisms");
     }
 
     @Test

@@ -2,6 +2,7 @@ package org.trestle.deploy.simulation;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.simulation.loader.SimulationClassLoader;
@@ -14,6 +15,7 @@ public interface Simulator {
      * @param problems the violations, which are empty if the seed passes
      * @param faults the faults that were injected
      * @param excuses how many violations each {@link Excuse} has covered
+     * @param mechanisms the names of the {@link org.trestle.deploy.simulation.loader.Mechanism}s that were reached
      * @param digest a hash of all events and their times, which is equal whenever the seed is run on the same code
      */
     record Outcome(
@@ -21,8 +23,20 @@ public interface Simulator {
             List<String> problems,
             List<String> faults,
             Map<String, Integer> excuses,
+            Set<String> mechanisms,
             int events,
-            long digest) {}
+            long digest) {
+        /** Creates the result of a scenario that tracks no mechanisms. */
+        public Outcome(
+                long seed,
+                List<String> problems,
+                List<String> faults,
+                Map<String, Integer> excuses,
+                int events,
+                long digest) {
+            this(seed, problems, faults, excuses, Set.of(), events, digest);
+        }
+    }
 
     /**
      * Runs one seed.

@@ -52,6 +52,7 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
     private String type = "";
     private List<Patches.Patch> patches = List.of();
     private List<CallPatches.Patch> callPatches = List.of();
+    private List<Mechanism> mechanisms = List.of();
     private Map<String, String> subclasses = SUBCLASSES;
     private boolean needsHashCode;
 
@@ -72,8 +73,10 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
     @Override
     public void visit(int version, int access, String name, String signature, String parent, String[] interfaces) {
         type = name;
-        patches = Patches.of(name.substring(name.lastIndexOf('/') + 1));
-        callPatches = CallPatches.of(name.substring(name.lastIndexOf('/') + 1));
+        String simpleName = name.substring(name.lastIndexOf('/') + 1);
+        patches = Patches.of(simpleName);
+        callPatches = CallPatches.of(simpleName);
+        mechanisms = Mechanism.of(simpleName);
         unapplied.addAll(patches);
         unapplied.addAll(callPatches);
         boolean isAtomix = name.startsWith("io/atomix/");
@@ -94,6 +97,11 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
         for (CallPatches.Patch patch : callPatches) {
             if (patch.method().equals(name)) {
                 method = new CallPatcher(method, patch, (access & ACC_STATIC) != 0);
+            }
+        }
+        for (Mechanism mechanism : mechanisms) {
+            if (mechanism.place.method().equals(name)) {
+                method = new MechanismProbe(method, mechanism);
             }
         }
         return method;
@@ -266,6 +274,9 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
             if (result.getSort() == Type.BOOLEAN) {
                 super.visitTypeInsn(CHECKCAST, "java/lang/Boolean");
                 super.visitMethodInsn(INVOKEVIRTUAL, "java/lang/Boolean", "booleanValue", "()Z", false);
+            } else if (result.getSort() == Type.INT) {
+                super.visitTypeInsn(CHECKCAST, "java/lang/Integer");
+                super.visitMethodInsn(INVOKEVIRTUAL, "java/lang/Integer", "intValue", "()I", false);
             } else if (result.getSort() != Type.VOID) {
                 super.visitTypeInsn(CHECKCAST, result.getInternalName());
             }
