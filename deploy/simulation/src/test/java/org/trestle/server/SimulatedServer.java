@@ -18,6 +18,7 @@ import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.deploy.simulation.loader.CallPatches;
 import org.trestle.feature.connector.ProgramReportFeature;
 import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationSettings;
@@ -32,6 +33,8 @@ import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.store.Store;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.route.presence.PresenceBroadcaster;
 import org.trestle.xmpp.stream.StreamLimits;
@@ -127,6 +130,12 @@ public final class SimulatedServer {
 
     public XmppServer server() {
         return server;
+    }
+
+    /** Returns the units of the commit window that are in flight or reserved, which no metric shows. */
+    public long usedCommitWindow() {
+        CommitAdmission commits = ((EndpointContext) CallPatches.field(server.core(), "context")).commits();
+        return (long) (int) CallPatches.field(commits, "inFlight") + (int) CallPatches.field(commits, "reserved");
     }
 
     public void tickPresence(long times) {

@@ -310,7 +310,9 @@ final class Faults {
         pending++;
         world.after(0, withinMillis, () -> {
             workload.burst(150);
-            world.after(20, 170, () -> {
+            int leadMillis = world.random().nextInt(20, 170);
+            world.after(world.chance(50) ? 0 : leadMillis - 10, leadMillis, workload::flood);
+            world.after(leadMillis, leadMillis, () -> {
                 workload.burst(world.chance(50) ? 20 : 500);
                 fault.run();
             });

@@ -23,6 +23,7 @@ import org.trestle.deploy.simulation.loader.Patches;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.deploy.simulation.workload.History;
 import org.trestle.deploy.simulation.workload.PictureRule;
+import org.trestle.deploy.simulation.workload.ResendHabit;
 import org.trestle.deploy.simulation.workload.Workload;
 import org.trestle.xmpp.policy.SessionLimits;
 
@@ -103,18 +104,17 @@ final class Scenario {
         if (cluster.layout().hasSites()) {
             recordSites();
         }
-        if (world.chance(20)) {
-            injected.add("MIXED_LEVELS");
-            cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.LEVEL_CONNECTORS_AND_GRANTS : 0));
+        boolean hasMixedLevels = world.chance(20);
+        if (hasMixedLevels) {
+            int older = world.chance(70) ? Cluster.LEVEL_READ_CONDITIONS : Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+            injected.add("MIXED_LEVELS_" + older);
+            cluster.nodes().forEach(node -> node.level(world.chance(50) ? older : 0));
         }
         Workload.Bridge bridge = chooseBridge();
         injected.add("BRIDGE_" + bridge);
         Workload workload =
                 new Workload(world, history, cluster, remote, theme == Theme.NEW_LOGIN || world.chance(50), bridge);
-        if (world.chance(25)) {
-            injected.add("BUSY_SENDER");
-            workload.makeOneSenderBusy();
-        }
+        chooseHabits(workload, hasMixedLevels);
         if (theme == Theme.OVERLOAD || theme == Theme.NEW_LOGIN) {
             workload.sendOnlyChatMessages();
         }
@@ -157,6 +157,10 @@ final class Scenario {
             workload.endEpisode();
             history.record("operator", HistoryEvent.NO_NODE, EventType.WHOLE);
         }
+        if (world.chance(6)) {
+            injected.add("BATCH_SCRIPT");
+            await("the script exits", workload.startScript(), List::of);
+        }
         workload.stopSending();
         await("all stanzas are acknowledged", () -> workload.unsettled().isEmpty(), workload::unsettled);
         awaitDeliveries(faults);
@@ -180,6 +184,24 @@ final class Scenario {
                     return leftovers().isEmpty();
                 },
                 this::leftovers);
+    }
+
+    private void chooseHabits(Workload workload, boolean hasMixedLevels) {
+        if (world.chance(25)) {
+            injected.add("BUSY_SENDER");
+            workload.makeOneSenderBusy();
+        }
+        if (world.chance(theme == Theme.CRASH_UNDER_LOAD ? 70 : 12)) {
+            injected.add("FLOOD");
+            Patches.shrinkCommitWindows();
+            workload.planFlood();
+        }
+        ResendHabit habit = world.any(List.of(ResendHabit.values()));
+        // The nodes of earlier releases identify a stanza by its position in the stream.
+        if (habit != ResendHabit.NO_RESEND || !hasMixedLevels) {
+            injected.add(habit.name());
+            workload.adopt(habit);
+        }
     }
 
     private Workload.Bridge chooseBridge() {

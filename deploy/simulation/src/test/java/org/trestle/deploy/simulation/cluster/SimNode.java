@@ -311,6 +311,9 @@ public final class SimNode {
                 }
             }
         });
+        if (server.usedCommitWindow() != 0) {
+            used.put("commit-window", server.usedCommitWindow());
+        }
         return used;
     }
 

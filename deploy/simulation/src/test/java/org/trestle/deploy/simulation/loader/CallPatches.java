@@ -32,6 +32,13 @@ public final class CallPatches {
             result(Defect.QUEUE_ACKNOWLEDGES_WAITING, "ComponentQueue", "delaysAcknowledgement", "contains", false),
             result(Defect.MOVE_FORGETS_DIRECTED_PRESENCE, "SessionReplicaConverter", "restore", "directed", Set.of()),
             new Patch(
+                    Defect.FILTER_MOVES_NEWEST_BLOCK,
+                    "DuplicateFilter",
+                    "read",
+                    "toArray",
+                    true,
+                    (none, blocks) -> newestOf((long[]) blocks)),
+            new Patch(
                     Defect.PRESENCE_NOT_REPLAYED,
                     "PresenceBroadcaster",
                     "moved",
@@ -66,6 +73,10 @@ public final class CallPatches {
         return new Patch(defect, type, method, callee, true, (caller, original) -> value);
     }
 
+    private static long[] newestOf(long[] blocks) {
+        return new long[] {blocks[blocks.length - 1]};
+    }
+
     private static boolean isPlaceholder(byte[] stanza) {
         return new String(stanza, StandardCharsets.UTF_8).contains("id='answered'");
     }
@@ -76,7 +87,7 @@ public final class CallPatches {
     }
 
     /** Reads a field of any visibility. */
-    static Object field(Object owner, String name) {
+    public static Object field(Object owner, String name) {
         try {
             Field field = Stream.<Class<?>>iterate(owner.getClass(), Objects::nonNull, Class::getSuperclass)
                     .flatMap(type -> Stream.of(type.getDeclaredFields()))

@@ -65,6 +65,12 @@ public enum Defect {
     QUEUE_ACKNOWLEDGES_WAITING("NoLossRule|OrderingRule"),
     /** Senders do not wait for the stanzas that a session's previous node forwards. */
     MOVE_NOT_SETTLED("OrderingRule"),
+    /** A stream's turn at the log never returns its part of the commit window. */
+    TURN_KEEPS_RESERVATION(".*commit-window=|timed out"),
+
+    /** The duplicate filter of a session that moves keeps only the newest 32 numbers of each sender. */
+    FILTER_MOVES_NEWEST_BLOCK("NoDuplicatesRule"),
+
     /** Contacts never see a session end. */
     PRESENCE_NEVER_ENDS(".*PictureRule.* has presence"),
     /** A session misses the changes of presence that were made while it moved. */

@@ -24,9 +24,6 @@ public enum Mechanism {
     /** A resent stanza gets the number of its first copy. */
     RESENT_STANZA_RECOGNIZED(uses("number", "InboundJournal", "findOriginal")),
 
-    /** A duplicate filter with more than the latest numbers moves to another node. */
-    SPARSE_FILTER_MOVED(enters("ReceivedNumbers", "of")),
-
     /** A session continues from its replica. */
     SESSION_RESTORED(enters("SessionReplicaConverter", "restore")),
 

@@ -68,6 +68,13 @@ public final class Patches {
                     Patches::isLostCommand,
                     command -> CompletableFuture.failedFuture(new PeerException(PeerException.Kind.TIMEOUT, "lost")),
                     null),
+            new Patch(
+                    "CommitWindow",
+                    "size",
+                    null,
+                    window -> Patches.isWindowSmallest,
+                    window -> CallPatches.field(window, "MIN_SIZE"),
+                    null),
             always("KeyDerivation", "saltedPassword", salt -> salt),
             always("StoreWorker", "receive", NOTHING),
             always("UnacknowledgedFrameStore", "write", frames -> SAVED_FRAMES.put(node(), frames)),
@@ -116,6 +123,13 @@ public final class Patches {
                     entry -> true,
                     null),
             defect(Defect.COMPONENT_ACKNOWLEDGED_BEFORE_COMMIT, "ComponentStanzaAckCounter", "deferAckUntil", NOTHING),
+            new Patch(
+                    "CommitAdmission$Share",
+                    "execute",
+                    Defect.TURN_KEEPS_RESERVATION,
+                    Patches::endsTurn,
+                    NOTHING,
+                    null),
             defect(Defect.MOVE_NOT_SETTLED, "UnsettledMoves", "add", NOTHING),
             defect(Defect.DEFERRED_PRESENCE_NOT_REPLICATED, "ReplicaWriter", "presenceDeferred", NOTHING),
             defect(
@@ -138,6 +152,7 @@ public final class Patches {
                     null));
 
     private static boolean defectsEnabled;
+    private static boolean isWindowSmallest;
 
     private Patches() {}
 
@@ -160,6 +175,11 @@ public final class Patches {
                 && LOSING_COMMANDS.contains(World.current().loop().host());
     }
 
+    /** A share queues only the end of its turn by itself. */
+    private static boolean endsTurn(Object task) {
+        return task.getClass().getName().contains("$Share$");
+    }
+
     private static boolean wasSent(Object queueEntry) {
         return (boolean) CallPatches.field(queueEntry, "wasSent");
     }
@@ -178,6 +198,12 @@ public final class Patches {
         SAVED_FRAMES.clear();
         LOSING_COMMANDS.clear();
         defectsEnabled = false;
+        isWindowSmallest = false;
+    }
+
+    /** Keeps the commit windows as small as under overload, so that a short flood makes senders wait for their turns. */
+    public static void shrinkCommitWindows() {
+        isWindowSmallest = true;
     }
 
     /** Activates the defect of the current run. It is called when the cluster has started. */

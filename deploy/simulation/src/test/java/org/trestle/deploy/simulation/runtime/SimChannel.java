@@ -46,6 +46,9 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
     private final Queue<byte[]> input = new ArrayDeque<>();
     private boolean open = true;
 
+    /** When the peer has closed, netty's epoll transport reads the rest of the input even if reading is paused. */
+    private boolean hasPeerClosed;
+
     /** Whether a fenced node has ended the stream. It discards further input, so it gets no copy of those stanzas. */
     private boolean isFenced;
 
@@ -64,6 +67,7 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
 
     @Override
     public void closed() {
+        hasPeerClosed = true;
         read(END);
     }
 
@@ -79,7 +83,7 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
             return; // The channel is moving to another event loop, which reads when it has registered the channel.
         }
         boolean hasRead = false;
-        while (open && config.isAutoRead() && !input.isEmpty()) {
+        while (open && (config.isAutoRead() || hasPeerClosed) && !input.isEmpty()) {
             byte[] bytes = input.remove();
             if (bytes == END) {
                 pipeline().fireChannelReadComplete();

@@ -15,7 +15,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.StartTag;
 import org.trestle.server.SimulatedServer;
 
-/** A client that resumes its session and resends its unacknowledged stanzas, as XEP-0198 describes. */
+/** A client that resumes its session (XEP-0198), and then follows its {@link ResendHabit}. */
 final class Client extends StreamPeer {
     private static final String SM = " xmlns='urn:xmpp:sm:3'";
 
@@ -41,6 +41,7 @@ final class Client extends StreamPeer {
     private long probeMicros;
     private int received;
     private int acknowledged;
+    private ResendHabit habit = ResendHabit.UNCHANGED;
 
     private Login login = new Login("phone", " resume='true'", true);
 
@@ -70,6 +71,10 @@ final class Client extends StreamPeer {
                 new Client(world, unread, cluster, user + "." + login.resource, room, new Inbox(unread), () -> {});
         client.login = login;
         return client;
+    }
+
+    void adopt(ResendHabit newHabit) {
+        habit = newHabit;
     }
 
     Login login() {
@@ -110,8 +115,22 @@ final class Client extends StreamPeer {
     }
 
     private void sendHeader() {
-        write("<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' version='1.0' to='"
-                + cluster.domain() + "'>");
+        write(streamHeader(cluster));
+    }
+
+    static String streamHeader(SimCluster cluster) {
+        return "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' version='1.0' to='"
+                + cluster.domain() + "'>";
+    }
+
+    static String authRequest(String user) {
+        return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
+                + Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8)) + "</auth>";
+    }
+
+    static String bindRequest(String resource) {
+        return "<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
+                + "</resource></bind></iq>";
     }
 
     @Override
@@ -142,8 +161,7 @@ final class Client extends StreamPeer {
     private void negotiate() {
         requestMicros = Long.toString(history.micros());
         if (!authenticated) {
-            write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
-                    + Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8)) + "</auth>");
+            write(authRequest(user));
         } else if (resumptionId == null) {
             bind();
         } else {
@@ -155,8 +173,7 @@ final class Client extends StreamPeer {
     private void bind() {
         binding = true;
         beginSession();
-        write("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + login.resource
-                + "</resource></bind></iq><enable" + SM + login.resumption + "/>");
+        write(bindRequest(login.resource) + "<enable" + SM + login.resumption + "/>");
     }
 
     private void refused() {
@@ -223,7 +240,12 @@ final class Client extends StreamPeer {
             return;
         }
         while (!unacknowledged.isEmpty()) {
-            unsent.addFirst(unacknowledged.removeLast());
+            Outgoing stanza = unacknowledged.removeLast();
+            if (habit == ResendHabit.WITH_DELAY_STAMP) {
+                unsent.addFirst(new Outgoing(ResendHabit.addDelayStamp(stanza.xml, address()), stanza.sent));
+            } else if (habit == ResendHabit.UNCHANGED || stanza.sent == null) {
+                unsent.addFirst(stanza);
+            }
         }
         goOnline();
     }

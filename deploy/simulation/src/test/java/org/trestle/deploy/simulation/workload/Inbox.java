@@ -83,7 +83,10 @@ final class Inbox {
     }
 
     private void arrive(Peer peer, Element stanza, History.Sent sent) {
-        boolean isLate = stanza.child("delay", "urn:xmpp:delay") != null;
+        // When the server passes a message on to a new session, it keeps the sender's stamp instead of adding its own.
+        boolean isLate = peer.hasLoggedInAgain() && !sent.to().equals(Workload.ROOM)
+                ? stanza.child("delay", "urn:xmpp:delay") != null
+                : ResendHabit.hasDelayStampOfServer(stanza);
         Element stamp = stanza.child("stanza-id", "urn:xmpp:sid:0");
         String id = stamp == null ? "-" : stamp.attribute("id");
         if (sent.to().equals(Workload.ROOM)) {

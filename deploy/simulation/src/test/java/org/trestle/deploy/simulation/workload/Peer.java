@@ -23,6 +23,7 @@ abstract class Peer {
     final Set<String> answered = new HashSet<>();
 
     boolean online;
+    private int sessions;
     private boolean stopped;
 
     Peer(World world, History history, SimCluster cluster, String name) {
@@ -46,8 +47,13 @@ abstract class Peer {
 
     /** Forgets what the previous session has sent and received. */
     final void beginSession() {
+        sessions++;
         picture = new Picture();
         own = new OwnPresence();
+    }
+
+    final boolean hasLoggedInAgain() {
+        return sessions > 1;
     }
 
     /** Broadcasts a status, or unavailable presence if it is null. */

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent;
@@ -71,6 +72,7 @@ public final class Workload {
     private Peer focus;
     private int bursts;
     private boolean sending;
+    private boolean mayFlood;
     private @Nullable BusySender busy;
 
     /** Forms the clusters, and logs the peers in. {@code remote} is another server, or null. */
@@ -153,6 +155,51 @@ public final class Workload {
         busy = new BusySender(world, peer, () -> send(peer));
     }
 
+    /** Gives most clients this habit. */
+    public void adopt(ResendHabit habit) {
+        clients.stream().filter(client -> world.chance(75)).forEach(client -> client.adopt(habit));
+    }
+
+    /** Starts a {@link BatchScript}. The result tells whether it has exited. */
+    public BooleanSupplier startScript() {
+        BatchScript script = new BatchScript(clients.get(world.random().nextInt(3)));
+        script.start();
+        return script::isStopped;
+    }
+
+    /** Lets a client flood a room or another peer just before the next fault. */
+    public void planFlood() {
+        mayFlood = true;
+    }
+
+    /** Sends the planned flood, if there is one. */
+    public void flood() {
+        if (!mayFlood) {
+            return;
+        }
+        mayFlood = false;
+        Client from = focus instanceof Client client ? client : world.any(clients);
+        Peer to = recipient(from);
+        boolean usesLog = world.chance(60);
+        boolean isForRoom = usesLog && from.isOccupant() && world.chance(50);
+        for (int i = world.random().nextInt(36, 60); i > 0; i--) {
+            if (isForRoom) {
+                groupMessage(from);
+            } else {
+                sendChat(from, to, to.address(), usesLog);
+            }
+        }
+        if (!usesLog && to instanceof Client mover && mover.cluster == cluster) {
+            // The recipient must still recognize the resent flood after it has moved.
+            from.delayReconnection(4_000);
+            world.after(500, 3_000, () -> {
+                if (sending && mover.online) {
+                    mover.disconnect("broken", true);
+                }
+            });
+        }
+    }
+
     private Peer recipient(Peer from) {
         Peer to = world.chance(70) ? focus : world.any(peers);
         while (to == from || (from.cluster != to.cluster && !(from instanceof Client && to instanceof Client))) {
@@ -168,9 +215,14 @@ public final class Workload {
 
     private void message(Client from, String kind) {
         Peer to = recipient(from);
-        boolean isArchived = kind.equals(ARCHIVED) && to instanceof Client;
-        History.Sent sent = history.send(from.name, from.node(), to.name, isArchived ? ARCHIVED : UNARCHIVED);
         String address = to instanceof Client client && world.chance(40) ? client.account() : to.address();
+        sendChat(from, to, address, kind.equals(ARCHIVED));
+    }
+
+    /** Sends a chat message. One for a call bridge is never archived. */
+    static void sendChat(Peer from, Peer to, String address, boolean mayBeArchived) {
+        boolean isArchived = mayBeArchived && to instanceof Client;
+        History.Sent sent = from.history.send(from.name, from.node(), to.name, isArchived ? ARCHIVED : UNARCHIVED);
         from.send(message(address, "chat", sent, isArchived ? ">" : ">" + NO_STORE), sent);
     }
 
