@@ -50,6 +50,9 @@ final class Faults {
         /** Like {@link #WRONG_MTU}, but one side cannot connect to the other. */
         ONE_SIDED_FIREWALL,
         CLUSTER_PAUSE,
+
+        /** A paused node continues after the leader has found it lost, but before that is committed. */
+        PAUSE_UNTIL_VERDICT,
         SITE_CRASH,
         SITE_POWER_LOSS,
         SITE_ISOLATION,
@@ -311,7 +314,7 @@ final class Faults {
         world.after(0, withinMillis, () -> {
             workload.burst(150);
             int leadMillis = world.random().nextInt(20, 170);
-            world.after(world.chance(50) ? 0 : leadMillis - 10, leadMillis, workload::flood);
+            world.after(0, leadMillis, workload::flood);
             world.after(leadMillis, leadMillis, () -> {
                 workload.burst(world.chance(50) ? 20 : 500);
                 fault.run();
@@ -361,6 +364,7 @@ final class Faults {
                 });
             }
             case LASTING_BROKEN_LINK, WRONG_MTU, ONE_SIDED_FIREWALL -> breakLinks(kind, node, end);
+            case PAUSE_UNTIL_VERDICT -> pauseUntilVerdict(node, end);
             case CLUSTER_PAUSE -> pauseCluster(node, end);
             case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
@@ -452,7 +456,13 @@ final class Faults {
         List<SimNode> one =
                 isOfGroup && cluster.layout().hasSites() && world.chance(50) ? cluster.siteOf(node) : List.of(node);
         List<SimNode> rest = without(cluster.nodes(), one);
-        List<SimNode> other = isOfGroup ? rest : List.of(world.any(rest));
+        NodeId standby = node.member().standbys().standbyOf(node.id());
+        List<SimNode> other = isOfGroup
+                ? rest
+                : List.of(rest.stream()
+                        .filter(each -> each.id().equals(standby) && world.chance(60))
+                        .findFirst()
+                        .orElse(world.any(rest)));
         BiFunction<NodeId, NodeId, Runnable> block = switch (kind) {
             case WRONG_MTU -> cluster.fabric()::blockLargePackets;
             case ONE_SIDED_FIREWALL -> cluster.fabric()::blockConnections;
@@ -508,6 +518,18 @@ final class Faults {
             }
         };
         later(millis + spreadMillis + (int) FENCED_AFTER.toMillis(), check, end);
+    }
+
+    private void pauseUntilVerdict(SimNode node, Runnable end) {
+        long beginMicros = world.nanos() / 1_000;
+        int pauseMillis = world.random().nextInt(2_400, 3_200);
+        int millis = pauseMillis + world.random().nextInt(100, 800);
+        cluster.nodes().stream()
+                .filter(other -> other != node && other.isLeader())
+                .forEach(leader -> leader.log().holdCommands(Duration.ofMillis(millis)));
+        node.host().pause(true);
+        world.after(pauseMillis, pauseMillis, () -> node.host().pause(false));
+        later(millis, () -> recordOutage(Kind.PAUSE, node, beginMicros), end);
     }
 
     private void checkOneSiteServes(List<SimNode> one, List<SimNode> other) {

@@ -18,6 +18,7 @@ import org.trestle.deploy.simulation.cluster.Engine;
 import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
+import org.trestle.deploy.simulation.cluster.WriteSkewRule;
 import org.trestle.deploy.simulation.loader.Mechanism;
 import org.trestle.deploy.simulation.loader.Patches;
 import org.trestle.deploy.simulation.runtime.World;
@@ -130,6 +131,9 @@ final class Scenario {
         Patches.enableDefects();
         Mechanism.forgetReached();
         workload.start();
+        if (!hasMixedLevels) {
+            world.after(0, 300, new WriteSkewRule(cluster)::race);
+        }
         for (int episodes = 1 + world.random().nextInt(2);
                 episodes > 0 && world.problems().isEmpty();
                 episodes--) {

@@ -102,6 +102,8 @@ class SimulationCampaignTest {
                     COMPONENT_ACKNOWLEDGED_BEFORE_COMMIT,
                     QUEUE_SWITCHES_EARLY -> Theme.CONNECTOR_FAILOVER;
             case DEFERRED_PRESENCE_NOT_REPLICATED -> Theme.SLEEPING_DEVICES;
+            case RENEWAL_ASKS_NOBODY -> Theme.CLUSTER_PAUSE;
+            case BROKEN_LINK_DROPS_STANDBY -> Theme.HALF_BROKEN_LINK;
             case OWN_CLOCK_BELIEVED -> Theme.CLOCK_JUMP;
             case STANDBY_IGNORES_SITES,
                     ACKNOWLEDGEMENT_WITHIN_SITE,

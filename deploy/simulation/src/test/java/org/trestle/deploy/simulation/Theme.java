@@ -29,8 +29,8 @@ enum Theme {
     CLOCK_JUMP(Kind.CLOCK_JUMP),
     /** Two nodes that have a quorum exchange no packets or only small ones, or only one of them can connect. */
     HALF_BROKEN_LINK(Kind.LASTING_BROKEN_LINK, Kind.WRONG_MTU, Kind.ONE_SIDED_FIREWALL),
-    /** All members are paused at about the same time, as by a snapshot of their virtual machines. */
-    CLUSTER_PAUSE(Kind.CLUSTER_PAUSE),
+    /** All members are paused at about the same time, as by a snapshot of their virtual machines, or one until it is lost. */
+    CLUSTER_PAUSE(Kind.CLUSTER_PAUSE, Kind.CLUSTER_PAUSE, Kind.PAUSE_UNTIL_VERDICT),
     ANYTHING(Kind.OF_ONE_NODE),
     /** A node fails long after it has deferred presence for an inactive device. */
     SLEEPING_DEVICES(Kind.CRASH, Kind.POWER_LOSS);

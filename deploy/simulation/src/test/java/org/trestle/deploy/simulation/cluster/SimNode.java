@@ -317,6 +317,12 @@ public final class SimNode {
         return used;
     }
 
+    boolean hasValidLease() {
+        boolean[] isValid = {false};
+        host.control().runNow(() -> isValid[0] = !host.isDead() && member.hasValidLease());
+        return isValid[0];
+    }
+
     public boolean isLeader() {
         return isLeader;
     }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class CallPatches {
     /**
      * @param type the simple name of the class
+     * @param method the name of the method, or that of its lambda expressions without their numbers
      * @param callee the name of the called method
      * @param isResult whether the call's result is changed, and not its last argument
      * @param change receives the calling object, which is null in a static method, and the value
@@ -28,6 +29,7 @@ public final class CallPatches {
 
     private static final List<Patch> ALL = List.of(
             result(Defect.REPLICA_FORGETS_SENDERS, "SessionReplica", "readStanza", "isEmpty", true),
+            result(Defect.BROKEN_LINK_DROPS_STANDBY, "BrokenLinkHandler", "lambda$isFaultOfStandby", "contains", false),
             result(Defect.QUEUE_SWITCHES_EARLY, "ComponentQueue", "handleNext", "isTransferTo", true),
             result(Defect.QUEUE_ACKNOWLEDGES_WAITING, "ComponentQueue", "delaysAcknowledgement", "contains", false),
             result(Defect.MOVE_FORGETS_DIRECTED_PRESENCE, "SessionReplicaConverter", "restore", "directed", Set.of()),

@@ -95,7 +95,7 @@ final class ClassRewriter extends ClassVisitor implements Opcodes {
             }
         }
         for (CallPatches.Patch patch : callPatches) {
-            if (patch.method().equals(name)) {
+            if (patch.method().equals(name) || name.startsWith(patch.method() + "$")) {
                 method = new CallPatcher(method, patch, (access & ACC_STATIC) != 0);
             }
         }

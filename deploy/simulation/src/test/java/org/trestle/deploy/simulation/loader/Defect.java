@@ -71,6 +71,15 @@ public enum Defect {
     /** The duplicate filter of a session that moves keeps only the newest 32 numbers of each sender. */
     FILTER_MOVES_NEWEST_BLOCK("NoDuplicatesRule"),
 
+    /** A paused node renews its lease without asking whether it was declared lost. */
+    RENEWAL_ASKS_NOBODY("LeaseRule"),
+
+    /** Behind a broken link, a node delivers without its standby, although it may have to withdraw itself. */
+    BROKEN_LINK_DROPS_STANDBY("No(Duplicates|Loss)Rule|SessionSurvivalRule"),
+
+    /** A commit ignores that the rows which it has read have changed. */
+    PRECONDITIONS_IGNORED("WriteSkewRule"),
+
     /** Contacts never see a session end. */
     PRESENCE_NEVER_ENDS(".*PictureRule.* has presence"),
     /** A session misses the changes of presence that were made while it moved. */

@@ -69,6 +69,9 @@ public enum Mechanism {
     /** A paused node keeps its epoch. */
     EXPIRED_LEASE_RENEWED(uses("max", "Liveness", "renew")),
 
+    /** A paused node asks for a renewal after the leader has found it lost. */
+    RENEWAL_DENIED(returns(true, "LostMemberDetector", "hasDeclared")),
+
     /** One end of a broken link gives up its clients. */
     NODE_WITHDRAWN(enters("BrokenLinkHandler", "withdraw")),
 

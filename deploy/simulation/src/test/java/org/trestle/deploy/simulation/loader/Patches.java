@@ -2,12 +2,12 @@ package org.trestle.deploy.simulation.loader;
 
 import io.atomix.protocols.raft.protocol.CommandRequest;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -57,7 +57,7 @@ public final class Patches {
     private static final Map<String, Object> SAVED_FRAMES = new HashMap<>();
 
     /** The processes whose commands do not reach the leader of the production engine. */
-    private static final Set<SimHost> LOSING_COMMANDS = new HashSet<>();
+    private static final List<SimHost> LOSING_COMMANDS = new ArrayList<>();
 
     private static final List<Patch> ALL = List.of(
             always("ThreadModel$1", "factory", logger -> HostedThreadContext.factory()),
@@ -130,6 +130,8 @@ public final class Patches {
                     Patches::endsTurn,
                     NOTHING,
                     null),
+            defect(Defect.RENEWAL_ASKS_NOBODY, "ExpiredLeaseRenewer", "mayHaveLed", status -> false),
+            defect(Defect.PRECONDITIONS_IGNORED, "ReplicatedTableState", "holds", condition -> true),
             defect(Defect.MOVE_NOT_SETTLED, "UnsettledMoves", "add", NOTHING),
             defect(Defect.DEFERRED_PRESENCE_NOT_REPLICATED, "ReplicaWriter", "presenceDeferred", NOTHING),
             defect(

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -180,24 +181,31 @@ public final class Workload {
         mayFlood = false;
         Client from = focus instanceof Client client ? client : world.any(clients);
         Peer to = recipient(from);
-        boolean usesLog = world.chance(60);
-        boolean isForRoom = usesLog && from.isOccupant() && world.chance(50);
-        for (int i = world.random().nextInt(36, 60); i > 0; i--) {
-            if (isForRoom) {
-                groupMessage(from);
-            } else {
-                sendChat(from, to, to.address(), usesLog);
+        int count = world.random().nextInt(36, 60);
+        if (to instanceof Client mover && mover.cluster == cluster && world.chance(50)) {
+            floodMovingClient(from, mover, count);
+        } else if (from.isOccupant() && world.chance(50)) {
+            IntStream.range(0, count).forEach(i -> groupMessage(from));
+        } else {
+            IntStream.range(0, count).forEach(i -> sendChat(from, to, to.address(), true));
+        }
+    }
+
+    /** A slow commit keeps the flood unacknowledged. If the sender's node fails, the recipient moves before it is resent. */
+    private void floodMovingClient(Client from, Client to, int count) {
+        Client third = clients.stream()
+                .filter(each -> each != from && each != to)
+                .findFirst()
+                .orElseThrow();
+        from.node().log().holdCommands(Duration.ofMillis(200));
+        sendChat(from, third, third.address(), true);
+        IntStream.range(0, count).forEach(i -> sendChat(from, to, to.address(), false));
+        from.delayReconnection(4_000);
+        world.after(500, 3_000, () -> {
+            if (sending && to.online) {
+                to.disconnect("broken", true);
             }
-        }
-        if (!usesLog && to instanceof Client mover && mover.cluster == cluster) {
-            // The recipient must still recognize the resent flood after it has moved.
-            from.delayReconnection(4_000);
-            world.after(500, 3_000, () -> {
-                if (sending && mover.online) {
-                    mover.disconnect("broken", true);
-                }
-            });
-        }
+        });
     }
 
     private Peer recipient(Peer from) {
