@@ -24,15 +24,15 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.route.bus.Envelope;
 
 /**
- * The methods of the server that the simulation replaces: always those that need cryptography, SQLite, files or Jitsi, and on
- * request those of a {@link Defect}. A class that lacks a listed method fails to load.
+ * The methods of the server that the simulation replaces: always those that need cryptography, SQLite, files, threads or Jitsi, and on
+ * request those of a fault or a {@link Defect}. A class that lacks a listed method fails to load.
  */
 public final class Patches {
     /**
      * A change of all methods with one name.
      *
      * @param type the simple name of the class
-     * @param defect the defect that activates the patch, or null if it is always active
+     * @param defect the defect that activates the patch, or null if it needs none
      * @param applies receives the last argument that is an object, or else the receiver, and selects the calls to replace
      * @param body replaces the method, and receives the same object
      * @param neverInstanceOf if not null, the method is kept, but its {@code instanceof} tests for this type are false
