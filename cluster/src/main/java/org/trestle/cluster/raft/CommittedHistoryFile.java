@@ -40,8 +40,9 @@ final class CommittedHistoryFile implements AutoCloseable {
         file = FileChannel.open(
                 directory.resolve(FILE), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         List<Stored> found = new ArrayList<>();
+        long size = file.size();
         for (int slot = 0; slot < CommittedHistory.MAX_SPANS; slot++) {
-            Span span = read(slot);
+            Span span = (long) slot * SLOT_BYTES < size ? read(slot) : null;
             if (span == null) {
                 freeSlots.add(slot);
             } else {
