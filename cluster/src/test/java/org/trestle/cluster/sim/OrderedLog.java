@@ -21,7 +21,7 @@ import org.trestle.cluster.log.ReplicatedLog;
 
 /**
  * Gives the in-memory engine the contract of the real log for the commands of one node. They take effect in the order of
- * their submission. A command that has timed out may still take effect, but not after a later one.
+ * their submission. A command times out only while none completes. It may then still take effect, but not after a later one.
  */
 public final class OrderedLog implements ReplicatedLog {
     private record Submission(
@@ -38,6 +38,7 @@ public final class OrderedLog implements ReplicatedLog {
     private final Deque<Submission> urgent = new ArrayDeque<>();
     private @Nullable Submission inFlight;
     private long heldUntilNanos;
+    private long progressNanos;
     private boolean closed;
 
     /** @param log a log that retries a command for as long as it takes */
@@ -46,6 +47,7 @@ public final class OrderedLog implements ReplicatedLog {
         this.timers = timers;
         this.thread = thread;
         this.timeout = timeout;
+        progressNanos = timers.nanos();
     }
 
     /** Delays the next command until this time has passed. It takes effect even if its caller has seen a timeout. */
@@ -66,7 +68,13 @@ public final class OrderedLog implements ReplicatedLog {
     }
 
     private void expire(Deque<Submission> of, CompletableFuture<byte[]> result) {
-        if (inFlight != null && inFlight.result == result) {
+        if (result.isDone()) {
+            return;
+        }
+        long remainingNanos = progressNanos + timeout.toNanos() - timers.nanos();
+        if (remainingNanos > 0) {
+            timers.after(Duration.ofNanos(remainingNanos), () -> expire(of, result));
+        } else if (inFlight != null && inFlight.result == result) {
             result.completeExceptionally(new CommandInFlightException(inFlight.lateResult));
         } else {
             failAll(of);
@@ -94,6 +102,7 @@ public final class OrderedLog implements ReplicatedLog {
         inFlight = next;
         Runnable send = () -> next.send.get().whenComplete((result, failure) -> {
             next.deadline.cancel();
+            progressNanos = timers.nanos();
             inFlight = null;
             thread.execute(this::sendNext);
             if (failure == null) {
