@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.testing.crash.DiskFault;
 import org.trestle.testing.crash.FileRecording;
 import org.trestle.testing.crash.RecordFileOperations;
 
@@ -43,5 +44,36 @@ final class FileRecordingTest {
                         "directory",
                         Set.of("xx")),
                 statesByFlushed);
+    }
+
+    @Test
+    void onlyACopyStoresWhatAFailedFlushHasLost(@TempDir Path data, @TempDir Path crashed) {
+        String content = "x" + "\0".repeat(9000) + "y" + "\0".repeat(9000);
+        Path file = data.resolve("file");
+        DiskFault.forEach(fault -> {
+            Files.write(file, new byte[content.length()]);
+            FileRecording<String> recording = FileRecording.of(data, "written", files -> {
+                files.inject(fault);
+                Files.writeString(file, content);
+                fault.retrying(() -> {
+                    DurableFiles.force(file);
+                    return file;
+                });
+                files.acknowledge(fault.hasOccurred() ? "lost" : "durable");
+                files.acknowledge("written");
+                fault.retrying(() -> {
+                    DurableFiles.rewrite(file);
+                    return file;
+                });
+                files.acknowledge("durable");
+            });
+            recording.forEachCrash(crashed, state -> {
+                if (!state.equals("written")) {
+                    assertEquals(
+                            state.equals("durable"),
+                            Files.readString(crashed.resolve("file")).equals(content));
+                }
+            });
+        });
     }
 }

@@ -103,7 +103,11 @@ final class AtomixLog implements ReplicatedLog {
             StateMachine stateMachine,
             LogTuning tuning,
             Timers timers,
-            AtomixLogFactory.Options options) {}
+            AtomixLogFactory.Options options) {
+        LogWriteGuard writes() {
+            return new LogWriteGuard(directory.path(), options.halt());
+        }
+    }
 
     AtomixLog(Settings settings) throws LogException {
         this.settings = settings;
@@ -163,7 +167,7 @@ final class AtomixLog implements ReplicatedLog {
                         clock,
                         replica,
                         space,
-                        options.halt(),
+                        settings.writes(),
                         timers));
         appendSender = new AppendSender(
                 raft,

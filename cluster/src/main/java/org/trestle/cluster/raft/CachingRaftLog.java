@@ -28,6 +28,7 @@ final class CachingRaftLog extends RaftLog {
     private final RecentEntries recent = new RecentEntries();
     private final Writer writer;
     private final IdleSegmentRoller segmentRoller;
+    private final LogWriteGuard writes;
     private final LogFlusher flushes;
     private final LogTruncator truncator;
     private final SnapshotPolicy snapshots;
@@ -43,11 +44,12 @@ final class CachingRaftLog extends RaftLog {
         this.raft = raft;
         this.journal = journal;
         this.snapshots = snapshots;
+        this.writes = new LogWriteGuard(directory.path(), options.halt());
         this.writer = new Writer();
         SegmentSwitcher segments = new SegmentSwitcher(journal);
         this.segmentRoller = new IdleSegmentRoller(segments);
         this.flushes = new LogFlusher(
-                journal, directory.synced(), options.halt(), options.disks().get(), raft.getThreadContext());
+                journal, directory.synced(), writes, options.disks().get(), raft.getThreadContext());
         this.truncator = new LogTruncator(journal, segments, flushes, directory);
         current = field(SegmentedJournalReader.class, "currentReader");
     }
@@ -92,7 +94,7 @@ final class CachingRaftLog extends RaftLog {
     public void compact(long index) {
         Snapshot current = raft.getSnapshotStore().getCurrentSnapshot();
         if (current != null && current.index() >= index) {
-            super.compact(index);
+            writes.run(() -> super.compact(index));
         }
     }
 
@@ -162,17 +164,18 @@ final class CachingRaftLog extends RaftLog {
         @Override
         @SuppressWarnings("unchecked") // The unchecked cast is safe because the cache only reads the entry.
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
-            Indexed<T> written;
-            if (restartIndex == 0) {
-                segmentRoller.before(entry);
-                written = super.append(entry);
-                flushes.written();
-            } else {
-                recent.clear();
-                truncator.replaceAll(restartIndex, entry);
-                restartIndex = 0;
-                written = (Indexed<T>) super.getLastEntry();
-            }
+            writes.run(() -> {
+                if (restartIndex == 0) {
+                    segmentRoller.before(entry);
+                    super.append(entry);
+                    flushes.written();
+                } else {
+                    recent.clear();
+                    truncator.replaceAll(restartIndex, entry);
+                    restartIndex = 0;
+                }
+            });
+            Indexed<T> written = (Indexed<T>) super.getLastEntry();
             recent.add((Indexed<RaftLogEntry>) written);
             return written;
         }
@@ -180,7 +183,7 @@ final class CachingRaftLog extends RaftLog {
         @Override
         public void append(Indexed<RaftLogEntry> entry) {
             truncate(entry.index() - 1);
-            super.append(entry);
+            writes.run(() -> super.append(entry));
             flushes.written();
             recent.add(entry);
         }
@@ -198,7 +201,7 @@ final class CachingRaftLog extends RaftLog {
         @Override
         public void truncate(long index) {
             recent.truncate(index);
-            truncator.truncate(index);
+            writes.run(() -> truncator.truncate(index));
         }
 
         @Override

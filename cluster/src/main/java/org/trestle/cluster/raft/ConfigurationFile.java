@@ -15,7 +15,7 @@ import org.trestle.base.io.DurableFiles;
 
 /**
  * Stores the list of members in Atomix's format, but replaces the file atomically. Atomix overwrites it in several steps,
- * between which it is unreadable. The term and the vote stay in Atomix's own store. Runs on the Raft thread.
+ * between which it is unreadable. The term is in the {@link TermFile}. Runs on the Raft thread.
  */
 @SuppressWarnings("UnsynchronizedOverridesSynchronized") // The overrides share no buffer.
 final class ConfigurationFile extends MetaStore {
@@ -24,11 +24,13 @@ final class ConfigurationFile extends MetaStore {
     private static final Serializer FORMAT = Serializer.using(AtomixSerialization.STORAGE);
 
     private final Path directory;
+    private final LogWriteGuard writes;
 
-    ConfigurationFile(RaftStorage storage) {
+    ConfigurationFile(RaftStorage storage, LogWriteGuard writes) {
         super(storage, FORMAT);
         close(); // The files that the superclass has opened are not used.
         directory = storage.directory().toPath();
+        this.writes = writes;
     }
 
     /** Returns null if no configuration has been stored. Throws a runtime exception if the file is damaged. */
@@ -57,12 +59,7 @@ final class ConfigurationFile extends MetaStore {
         byte[] body = FORMAT.encode(configuration);
         // Atomix, which reads the file in earlier releases, expects its size to be a power of two.
         ByteBuffer content = ByteBuffer.allocate(2 * Integer.highestOneBit(HEADER_BYTES + body.length));
-        try {
-            DurableFiles.write(
-                    directory.resolve(FILE),
-                    content.put((byte) 1).putInt(body.length).put(body).array());
-        } catch (IOException failure) {
-            throw new StorageException(failure);
-        }
+        content.put((byte) 1).putInt(body.length).put(body);
+        writes.run(() -> DurableFiles.write(directory.resolve(FILE), content.array()));
     }
 }

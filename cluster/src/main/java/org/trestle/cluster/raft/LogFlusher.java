@@ -1,6 +1,5 @@
 package org.trestle.cluster.raft;
 
-import io.atomix.storage.StorageException;
 import io.atomix.storage.journal.SegmentedJournal;
 import io.atomix.storage.journal.SegmentedJournalWriter;
 import java.io.IOException;
@@ -13,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.trestle.base.io.DurableFiles;
 
 /**
@@ -26,7 +23,6 @@ import org.trestle.base.io.DurableFiles;
  * background, so that the Raft thread keeps replicating and applying entries.
  */
 final class LogFlusher {
-    private static final Logger LOG = LoggerFactory.getLogger(LogFlusher.class);
 
     private static final int FILL_BYTES = 256 << 10;
     private static final int SMALL_FLUSH_BYTES = 16 << 10;
@@ -50,7 +46,7 @@ final class LogFlusher {
     private final ByteBuffer zeros = ByteBuffer.allocate(PAGE_BYTES);
     private final SegmentedJournal<?> journal;
     private final FlushedIndexFile indexFile;
-    private final ProcessHalter halt;
+    private final LogWriteGuard writes;
     private final LogDisk disk;
     private final Executor raftThread;
     private final RecentDurations durations = new RecentDurations();
@@ -78,13 +74,13 @@ final class LogFlusher {
     LogFlusher(
             SegmentedJournal<?> journal,
             FlushedIndexFile indexFile,
-            ProcessHalter halt,
+            LogWriteGuard writes,
             LogDisk disk,
             Executor raftThread)
             throws NoSuchFieldException {
         this.journal = journal;
         this.indexFile = indexFile;
-        this.halt = halt;
+        this.writes = writes;
         this.disk = disk;
         this.raftThread = raftThread;
     }
@@ -139,7 +135,7 @@ final class LogFlusher {
             try {
                 flushed(changes, journal.writer().getLastIndex(), disk.flush(prepareSegment()));
             } catch (IOException failure) {
-                throw stop(failure);
+                throw writes.stop(failure);
             }
             raftThread.execute(this::release); // The caller may be in the middle of a change.
         }
@@ -170,7 +166,7 @@ final class LogFlusher {
             disk.flushInBackground(prepareSegment())
                     .whenComplete((nanos, failure) -> raftThread.execute(() -> finish(covered, index, nanos, failure)));
         } catch (IOException failure) {
-            throw stop(failure);
+            throw writes.stop(failure);
         }
     }
 
@@ -178,7 +174,7 @@ final class LogFlusher {
         if (failure == null) {
             flushed(covered, index, nanos);
         } else if (!(failure instanceof ClosedChannelException)) { // A segment may be deleted meanwhile.
-            throw stop(failure);
+            throw writes.stop(failure);
         }
         busy = false;
         schedule();
@@ -193,7 +189,7 @@ final class LogFlusher {
             try {
                 indexFile.set(index);
             } catch (IOException failure) {
-                throw stop(failure);
+                throw writes.stop(failure);
             }
             flushedChanges = covered;
             flushedIndex = index;
@@ -205,12 +201,6 @@ final class LogFlusher {
         List<Waiter> earlier = waiters;
         waiters = new ArrayList<>();
         earlier.forEach(waiter -> whenFlushed(waiter.index(), waiter.task()));
-    }
-
-    private StorageException stop(Throwable failure) {
-        LOG.error("Disk failure: the log in {} cannot be written; this node stops", journal.directory(), failure);
-        halt.halt("the log cannot be written: " + failure);
-        return new StorageException(failure);
     }
 
     /**

@@ -1,7 +1,6 @@
 package org.trestle.cluster.raft;
 
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
-import io.atomix.storage.StorageException;
 import io.atomix.storage.journal.SegmentedJournal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,39 +28,31 @@ final class LogTruncator {
     }
 
     /** Removes the entries after {@code index} from the disk, so that none of them can reappear behind a new entry. */
-    void truncate(long index) {
+    void truncate(long index) throws IOException {
         if (index >= journal.writer().getLastIndex()) {
             return;
         }
-        try {
-            directory.synced().lowerTo(index);
-            // Each deletion is flushed before the next change, which would otherwise leave a gap.
-            while (journal.segments().size() > 1 && index < segments.current().index()) {
-                journal.writer().truncate(segments.current().index() - 1);
-                DurableFiles.force(directory.path());
-            }
-            FileChannel file = flusher.currentChannel();
-            long formerEnd = file.position();
-            journal.writer().truncate(index);
-            erase(file, file.position(), formerEnd); // Atomix erases only as much as its buffer holds.
-            flusher.truncated(index);
-        } catch (IOException failure) {
-            throw new StorageException(failure);
+        directory.synced().lowerTo(index);
+        // Each deletion is flushed before the next change, which would otherwise leave a gap.
+        while (journal.segments().size() > 1 && index < segments.current().index()) {
+            journal.writer().truncate(segments.current().index() - 1);
+            DurableFiles.force(directory.path());
         }
+        FileChannel file = flusher.currentChannel();
+        long formerEnd = file.position();
+        journal.writer().truncate(index);
+        erase(file, file.position(), formerEnd); // Atomix erases only as much as its buffer holds.
+        flusher.truncated(index);
     }
 
     /** Replaces the whole log with one entry, whose predecessors are in a snapshot. */
-    void replaceAll(long index, RaftLogEntry entry) {
-        try {
-            directory.synced().lowerTo(index - 1);
-            LogReplacementFile.write(directory.path(), journal.maxSegmentSize(), index, entry);
-            segments.restartAt(index);
-            journal.writer().append(entry);
-            flusher.truncated(index - 1);
-            LogReplacementFile.delete(directory.path());
-        } catch (IOException failure) {
-            throw new StorageException(failure);
-        }
+    void replaceAll(long index, RaftLogEntry entry) throws IOException {
+        directory.synced().lowerTo(index - 1);
+        LogReplacementFile.write(directory.path(), journal.maxSegmentSize(), index, entry);
+        segments.restartAt(index);
+        journal.writer().append(entry);
+        flusher.truncated(index - 1);
+        LogReplacementFile.delete(directory.path());
     }
 
     /** Overwrites a range with zeros, and flushes the file. */

@@ -2,7 +2,6 @@ package org.trestle.cluster.raft;
 
 import io.atomix.protocols.raft.storage.system.Configuration;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -28,7 +27,6 @@ final class LogVerifier {
                     + " or, if no other node has the data, restore a backup.";
 
     private static final Logger LOG = LoggerFactory.getLogger(LogVerifier.class);
-    private static final String META = LogDirectory.PREFIX + ".meta";
 
     private final Path directory;
     private final int entryBytes;
@@ -64,12 +62,16 @@ final class LogVerifier {
     }
 
     private Found check() throws LogException, IOException {
-        // A killed process leaves writes in the page cache, on which this one must not rely until they are flushed.
-        for (Path file : files(name -> name.startsWith(LogDirectory.PREFIX) || name.equals(FlushedIndexFile.FILE))) {
-            DurableFiles.force(file);
+        try {
+            makeDurable();
+        } catch (AccessDeniedException refused) {
+            throw refused;
+        } catch (IOException failure) {
+            throw new LogException(
+                    "the log in " + directory + " cannot be written: " + failure
+                            + "; check that its disk has free space, look for errors in the kernel log, and start the node again",
+                    failure);
         }
-        DurableFiles.force(directory);
-        LogReplacementFile.recover(directory, segmentFiles());
         long snapshot = snapshot();
         Found found = verify(withoutCompacted(segments(), snapshot), snapshot);
         for (Path file : leftovers) {
@@ -79,9 +81,31 @@ final class LogVerifier {
         return found;
     }
 
+    /**
+     * The last process may have left writes that are only in the page cache, because it was killed or its flush failed. The files
+     * that it changed in place are therefore copied. That precedes the check, because the kernel may drop a failed page at any time.
+     */
+    private void makeDurable() throws IOException {
+        DurableFiles.force(directory);
+        for (Path file : files(name -> name.equals(TermFile.FILE) || name.equals(FlushedIndexFile.FILE))) {
+            DurableFiles.rewrite(file);
+        }
+        LogReplacementFile.recover(directory, segmentFiles());
+        // Atomix's flush of a full segment succeeds if a concurrent flush has received the error, so two segments are
+        // in doubt.
+        List<Path> segments = segmentFiles();
+        for (Path file : segments.subList(Math.max(0, segments.size() - 2), segments.size())) {
+            DurableFiles.rewrite(file);
+        }
+        // The other files were flushed, unless an operator has just restored them.
+        for (Path file : files(name -> name.startsWith(LogDirectory.PREFIX))) {
+            DurableFiles.force(file);
+        }
+    }
+
     private Found verify(List<LogSegmentScanner> segments, long snapshot) throws LogException, IOException {
         if (segments.isEmpty()) {
-            if (snapshot > 0 || FlushedIndexFile.read(directory) > 0 || term() > 0) {
+            if (snapshot > 0 || FlushedIndexFile.read(directory) > 0 || TermFile.read(directory) > 0) {
                 throw new LogException(
                         "the files " + LogDirectory.PREFIX + "-*.log are missing in " + directory + "." + ADVICE);
             }
@@ -200,18 +224,12 @@ final class LogVerifier {
     }
 
     private void meta(long highestTerm) throws LogException, IOException {
-        Path file = directory.resolve(META);
-        long term = term();
+        Path file = directory.resolve(TermFile.FILE);
+        long term = TermFile.read(directory);
         if (term < highestTerm) {
             throw new LogException(file + " is damaged at position 0: it says that the term is " + term
                     + ", but there are entries of term " + highestTerm + " in the log." + ADVICE);
         }
-    }
-
-    private long term() throws IOException {
-        Path file = directory.resolve(META);
-        byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
-        return bytes.length < 8 ? 0 : ByteBuffer.wrap(bytes).getLong();
     }
 
     private void storedConfiguration() throws LogException, IOException {

@@ -14,6 +14,7 @@ import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.atomix.utils.concurrent.ThreadContextFactory;
 import io.atomix.utils.concurrent.ThreadModel;
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -76,8 +77,9 @@ final class RaftContextFactory {
                     .withDynamicCompaction(false)
                     .withFreeDiskBuffer(0.001)
                     .build();
-            SnapshotFiles snapshots = new SnapshotFiles(storage, type.machine(), topology);
-            MetaStore members = new ConfigurationFile(storage);
+            LogWriteGuard writes = settings.writes();
+            SnapshotFiles snapshots = new SnapshotFiles(storage, type.machine(), topology, writes);
+            MetaStore members = new ConfigurationFile(storage, writes);
             ThreadContextFactory sessions =
                     ThreadModel.SHARED_THREAD_POOL.factory("raft-sessions-" + self.id() + "-%d", 1, LOG);
             RaftContext context =
@@ -112,6 +114,7 @@ final class RaftContextFactory {
                 CachingRaftLog.field(RaftContext.class, "threadContext")
                         .set(context, new EventLoopThreadContext(links.loop()));
             }
+            TermFile.set(context, writes);
             CachingRaftLog.set(
                     context,
                     settings.directory(),
@@ -125,7 +128,7 @@ final class RaftContextFactory {
             return context;
         } catch (ReflectiveOperationException otherVersion) {
             throw new LogException("unsupported version of the Atomix Raft library", otherVersion);
-        } catch (RuntimeException failure) {
+        } catch (IOException | RuntimeException failure) {
             throw new LogException("the log in " + path + " cannot be opened: " + failure, failure);
         }
     }

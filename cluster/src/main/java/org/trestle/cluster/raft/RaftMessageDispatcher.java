@@ -59,7 +59,7 @@ final class RaftMessageDispatcher {
             QuorumContactTracker clock,
             DeduplicatingStateMachine replica,
             DiskSpaceGuard space,
-            ProcessHalter halt,
+            LogWriteGuard writes,
             Timers timers) {}
 
     RaftMessageDispatcher(RaftContext raft, Dependencies dependencies) {
@@ -110,12 +110,7 @@ final class RaftMessageDispatcher {
                 admitted.whenComplete((response, error) -> answer(answer, response, error));
             }
         } catch (StorageException failure) {
-            LOG.error(
-                    "Disk failure: the log in {} cannot be written; this node stops",
-                    raft.getStorage().directory(),
-                    failure);
-            dependencies.halt.halt("the log cannot be written: " + failure);
-            answer.completeExceptionally(failure);
+            answer.completeExceptionally(dependencies.writes.stop(failure));
         } catch (DiskSpaceGuard.Full stopping) {
             answer.completeExceptionally(stopping);
         } catch (RuntimeException failure) {

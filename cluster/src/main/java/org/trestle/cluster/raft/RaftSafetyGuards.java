@@ -26,7 +26,7 @@ final class RaftSafetyGuards {
     private final RaftContext raft;
     /**
      * The Raft term when this process started. This node grants no vote in that term or an earlier one. It may have
-     * voted before the restart, and the record of that vote may have been lost.
+     * voted before the restart, and votes are not stored.
      */
     private final long termAtStart;
 

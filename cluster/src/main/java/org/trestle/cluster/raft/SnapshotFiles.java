@@ -9,6 +9,7 @@ import io.atomix.utils.time.WallClockTimestamp;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -31,18 +32,15 @@ final class SnapshotFiles extends SnapshotStore {
     private final RaftStorage storage;
     private final DeduplicatingStateMachine replica;
     private final TopologyView topology;
+    private final LogWriteGuard writes;
     private volatile long discardedEarly;
 
-    /** A task that writes to disk. */
-    interface WriteTask {
-        void run() throws IOException;
-    }
-
-    SnapshotFiles(RaftStorage storage, DeduplicatingStateMachine replica, TopologyView topology) {
+    SnapshotFiles(RaftStorage storage, DeduplicatingStateMachine replica, TopologyView topology, LogWriteGuard writes) {
         super(storage);
         this.storage = storage;
         this.replica = replica;
         this.topology = topology;
+        this.writes = writes;
         File[] unfinished = storage.directory().listFiles((folder, name) -> name.endsWith(UNFINISHED));
         for (File file : unfinished == null ? new File[0] : unfinished) {
             if (!file.delete()) {
@@ -103,8 +101,15 @@ final class SnapshotFiles extends SnapshotStore {
         return replica.captured();
     }
 
+    /** Stops the process after a failed write, unless the log has been closed or moved meanwhile. Atomix would never compact again. */
+    StorageException writeFailed(IOException failure) {
+        return failure instanceof ClosedChannelException || failure instanceof NoSuchFileException
+                ? new StorageException(failure)
+                : writes.stop(failure);
+    }
+
     /** Runs the task on a new thread. A failure stops the process. */
-    CompletableFuture<Void> inBackground(WriteTask writing) {
+    CompletableFuture<Void> inBackground(LogWriteGuard.Write writing) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         new Thread(
                         () -> {

@@ -72,7 +72,7 @@ final class SnapshotOnDisk extends Snapshot {
                     .putInt(descriptor.version());
             channel.write(header.rewind());
         } catch (IOException failure) {
-            throw new StorageException(failure);
+            throw files.writeFailed(failure);
         }
     }
 
@@ -102,7 +102,7 @@ final class SnapshotOnDisk extends Snapshot {
                 channel.force(false);
             }
         } catch (IOException failure) {
-            throw new StorageException(failure);
+            throw files.writeFailed(failure);
         }
     }
 
@@ -121,7 +121,7 @@ final class SnapshotOnDisk extends Snapshot {
             try {
                 finish();
             } catch (IOException failure) {
-                throw new StorageException(failure);
+                throw files.writeFailed(failure);
             }
         } else {
             written = files.inBackground(() -> {
@@ -171,7 +171,7 @@ final class SnapshotOnDisk extends Snapshot {
                 DurableFiles.force(finalFile.resolveSibling(""));
             }
         } catch (IOException failure) {
-            throw new StorageException(failure);
+            throw files.writeFailed(failure);
         }
         return super.complete();
     }

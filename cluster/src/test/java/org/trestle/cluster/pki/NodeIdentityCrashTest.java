@@ -1,5 +1,6 @@
 package org.trestle.cluster.pki;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
@@ -9,7 +10,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.testing.crash.DiskFault;
 import org.trestle.testing.crash.FileRecording;
 import org.trestle.testing.crash.RecordFileOperations;
 
@@ -43,6 +46,33 @@ final class NodeIdentityCrashTest {
                     ? versions.indexOf(NodeIdentity.load(directory).certificate())
                     : -1;
             assertTrue(found == saved || found == saved + 1, "found version " + found);
+        });
+    }
+
+    @Test
+    void theIdentityThatIsLoadedAfterAFailedWriteAndARestartIsDurable(@TempDir Path data, @TempDir Path crashed) {
+        NodeIdentity created = NodeIdentity.create(NODE, ClusterCa.create(NOW), NOW);
+        NodeIdentity rotated = created.renewed(ClusterCa.create(NOW), NOW);
+        DiskFault.forEach(fault -> {
+            DurableFiles.deleteTree(data);
+            FileRecording<List<X509Certificate>> recording = FileRecording.of(data, List.of(), files -> {
+                files.inject(fault);
+                NodeIdentity loaded = fault.retrying(() -> {
+                    DurableFiles.forceDirectories(data, 0);
+                    if (!NodeIdentity.exists(data)) {
+                        created.save(data);
+                        rotated.replace(data);
+                    }
+                    return NodeIdentity.load(data);
+                });
+                files.acknowledge(List.of(loaded.certificate()));
+            });
+            recording
+                    .atTheEnd()
+                    .forEachCrash(
+                            crashed,
+                            loaded -> assertEquals(
+                                    loaded, List.of(NodeIdentity.load(crashed).certificate())));
         });
     }
 }

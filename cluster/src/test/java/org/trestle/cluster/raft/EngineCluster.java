@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -80,6 +81,11 @@ final class EngineCluster {
     /** Receives each node that reports a divergence, however briefly. */
     Consumer<Node> onDivergence = node -> {};
 
+    /** Receives each node that stops itself, with the reason. */
+    BiConsumer<Node, String> onHalt = (node, why) -> {
+        throw new AssertionError(node + " halted: " + why);
+    };
+
     /** Wraps the transports of the nodes that start afterwards. */
     UnaryOperator<PeerTransport> wrapper = UnaryOperator.identity();
 
@@ -119,9 +125,7 @@ final class EngineCluster {
                 (int) (SEGMENT * sizeFactor),
                 (int) (ENTRY * sizeFactor),
                 Duration.ofSeconds(30),
-                why -> {
-                    throw new AssertionError(node + " halted: " + why);
-                },
+                why -> onHalt.accept(node, why),
                 () -> Long.MAX_VALUE,
                 () -> disk));
         CompletionStage<ReplicatedLog> opened =

@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -32,12 +33,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LastEntry;
+import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
 import org.trestle.cluster.sim.SimProcess;
 import org.trestle.cluster.transport.PeerTransport;
+import org.trestle.testing.crash.DiskFault;
 import org.trestle.testing.crash.FileRecording;
 
 /** Records the files and the responses of one member of a real cluster, and restarts it from each state that a crash can leave. */
@@ -47,6 +50,9 @@ final class LogCrashScenario {
 
     /** A segment then has 4 KiB, and holds four commands. */
     private static final double SIZE_FACTOR = 1.0 / 32;
+
+    /** The copies that a start makes. Their content is irrelevant until they are renamed. */
+    private static final String COPIES = ".*(log|meta|synced)\\.new";
 
     private static final int COMMAND_BYTES = 800;
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -61,6 +67,11 @@ final class LogCrashScenario {
     record Promise(Start start, long term, LastEntry entry, long snapshot) {}
 
     final EngineCluster cluster;
+
+    /** If set, {@link #check} applies this fault, restarts the victim, and only then lets it crash. */
+    @Nullable
+    DiskFault fault;
+
     private final Path root;
     private final Set<List<?>> caughtUpFrom = new HashSet<>();
     private Start start = Start.RESUME;
@@ -68,6 +79,7 @@ final class LogCrashScenario {
     private LastEntry entry = new LastEntry(0, 0);
     private long snapshot;
     private int commands;
+    private boolean halted;
     private @Nullable FileRecording<Promise> recording;
 
     LogCrashScenario(Path root) {
@@ -165,6 +177,9 @@ final class LogCrashScenario {
     }
 
     private void responded(Object request, RaftCodec.Envelope response) {
+        if (halted) {
+            return;
+        }
         term = Math.max(term, response.first());
         if (request instanceof AppendRequest append && ((AppendResponse) response.message()).succeeded()) {
             long index = ((AppendResponse) response.message()).lastLogIndex();
@@ -186,7 +201,11 @@ final class LogCrashScenario {
     void check(String expectedChange, Runnable operation) throws Exception {
         FileRecording<Promise> recorded = FileRecording.of(root.resolve("recorded/n" + VICTIM), promise(), started -> {
             recording = started;
-            operation.run();
+            if (fault == null) {
+                operation.run();
+            } else {
+                failAndRestart(operation, started, fault);
+            }
         });
         assertTrue(entry.index() > 0, "the victim has acknowledged entries");
         recording = null;
@@ -198,9 +217,63 @@ final class LogCrashScenario {
         }
         until(() -> cluster.alive().stream().allMatch(node -> node.ledger.tally.count() == cluster.common.size()));
         cluster.alive().forEach(cluster::kill);
-        int states =
-                recorded.including(expectedChange).forEachCrash(root.resolve("restarted/n" + VICTIM), this::restart);
-        System.out.println("measured: " + states + " crash states around \"" + expectedChange + "\"");
+        if (fault == null || !fault.hasOccurred()) {
+            recorded.including(expectedChange);
+        }
+        Path crashed = root.resolve("restarted/n" + VICTIM);
+        if (fault == null) {
+            int states = recorded.disregarding(COPIES).forEachCrash(crashed, this::restart);
+            System.out.println("measured: " + states + " crash states around \"" + expectedChange + "\"");
+        } else {
+            recorded.atTheEnd().disregarding(".*lock|history").forEachCrash(crashed, this::restart);
+        }
+    }
+
+    /** The victim must stop at the fault. It is then restarted with its page cache, and acknowledges another command. */
+    private void failAndRestart(Runnable operation, FileRecording<Promise> files, DiskFault injected)
+            throws IOException {
+        cluster.onHalt = (node, why) -> {
+            if (!halted) {
+                halted = true;
+                files.setHalted(true);
+                cluster.network.kill(node.id);
+                cluster.timers.after(Duration.ZERO, () -> {
+                    if (halted) {
+                        throw new CompletionException(new LogException(why));
+                    }
+                });
+            }
+        };
+        files.inject(injected);
+        try {
+            operation.run();
+            cluster.timers.advance(Duration.ofMillis(100)); // A flush may still be running.
+            assertTrue(injected.toString().matches("none|\\w+ history"), "the node continues after the failure");
+        } catch (CompletionException stopped) {
+            if (!injected.hasOccurred() || !(stopped.getCause() instanceof LogException)) {
+                throw stopped;
+            }
+        }
+        injected.disarm();
+        files.setHalted(true);
+        if (victim().alive()) {
+            cluster.kill(victim());
+        } else {
+            cluster.network.kill(victim().id);
+            Files.deleteIfExists(
+                    cluster.directory(victim()).resolve("lock")); // A failed start keeps it until the process exits.
+        }
+        halted = false;
+        files.setHalted(false);
+        cluster.network.heal();
+        Node node = cluster.start(VICTIM, start);
+        if (start == Start.JOIN) {
+            cluster.await("the join", node.log().join(List.of(cluster.nodes.get(1).id)), TIMEOUT);
+        }
+        until(() -> node.log().status().leader() != null);
+        commit(node, 1);
+        restartWith(Start.RESUME);
+        cluster.timers.advance(Duration.ofMillis(100)); // A follower applies a command before its own flush ends.
     }
 
     private void restart(Promise promise) throws Exception {
@@ -226,7 +299,9 @@ final class LogCrashScenario {
             List<?> recovered =
                     List.of(first, terms, log.snapshotIndex(), raft.getTerm(), raft.getRole(), promise.start());
             if (promise.start() == Start.RESUME && cluster.nodes.size() > 1) {
-                checkSecondCrash(recovery, raft.getLogWriter().getLastIndex());
+                if (fault == null) {
+                    checkSecondCrash(recovery, raft.getLogWriter().getLastIndex());
+                }
                 checkVotes(restarted, promise);
             }
             if (caughtUpFrom.add(recovered)) {
@@ -240,7 +315,7 @@ final class LogCrashScenario {
     /** A crash during the recovery does not change its result. */
     private void checkSecondCrash(FileRecording<Promise> recovery, long lastIndex) throws IOException {
         Path directory = root.resolve("again");
-        recovery.disregarding(".*lock")
+        recovery.disregarding(".*lock|" + COPIES)
                 .forEachCrash(
                         directory,
                         any -> assertEquals(

@@ -20,14 +20,18 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
+import org.trestle.testing.crash.DiskFault;
+import org.trestle.testing.crash.FileRecording;
 import org.trestle.testing.crash.RecordFileOperations;
 
 /**
@@ -44,9 +48,11 @@ final class LogCrashTest {
 
     private LogCrashScenario scenario;
     private EngineCluster cluster;
+    private @Nullable DiskFault fault;
 
     private void create(Path directory) {
         scenario = new LogCrashScenario(directory);
+        scenario.fault = fault;
         cluster = scenario.cluster;
     }
 
@@ -245,6 +251,68 @@ final class LogCrashTest {
     void admittingAnotherMember(@TempDir Path directory) throws Exception {
         form(directory, 1, VICTIM);
         scenario.check("write raft.conf.*", () -> join(2));
+    }
+
+    /** Repeats another test with a failure of each of its writes and flushes. */
+    private void failEachWrite(Path directory, FileRecording.Step<Path> test) {
+        DiskFault.forEach(next -> {
+            fault = next;
+            DurableFiles.deleteTree(directory.resolve("run"));
+            test.run(directory.resolve("run"));
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileFoundingACluster(@TempDir Path directory) {
+        failEachWrite(directory, this::foundingACluster);
+    }
+
+    @Test
+    void failingWhileAppendingAndRollingOnTheLeader(@TempDir Path directory) {
+        failEachWrite(directory, this::appendingAndRollingOnTheLeader);
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileAppendingDuringAFlushOnAFollower(@TempDir Path directory) {
+        failEachWrite(directory, this::appendingDuringAFlushOnAFollower);
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileTruncating(@TempDir Path directory) {
+        failEachWrite(directory, this::truncating);
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileCompacting(@TempDir Path directory) {
+        failEachWrite(directory, this::compacting);
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileInstallingASnapshot(@TempDir Path directory) {
+        failEachWrite(directory, this::installingASnapshot);
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileVoting(@TempDir Path directory) {
+        failEachWrite(directory, this::voting);
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileStandingForElection(@TempDir Path directory) {
+        failEachWrite(directory, this::standingForElection);
+    }
+
+    @Test
+    @Tag("slow")
+    void failingWhileJoining(@TempDir Path directory) {
+        failEachWrite(directory, this::joining);
     }
 
     @Test

@@ -42,21 +42,25 @@ final class DiskImage {
     /** Returns the contents by relative path. The path of a directory ends with a slash. */
     SortedMap<String, byte[]> files() {
         SortedMap<String, byte[]> files = new TreeMap<>();
-        collect(DirectoryObserver.ROOT, "", files);
+        inodes().forEach((path, inode) -> files.put(
+                path, Arrays.copyOf(contents.getOrDefault(inode, new byte[0]), sizes.getOrDefault(inode, 0))));
         return files;
     }
 
-    private void collect(int directory, String prefix, Map<String, byte[]> files) {
+    /** Returns the inodes by the same paths as {@link #files}. */
+    Map<String, Integer> inodes() {
+        Map<String, Integer> inodes = new HashMap<>();
+        collect(DirectoryObserver.ROOT, "", inodes);
+        return inodes;
+    }
+
+    private void collect(int directory, String prefix, Map<String, Integer> inodes) {
         for (DiskChange.Link link : links.values()) {
             if (link.inode() == directory) {
                 String path = prefix + link.name() + (link.isDirectory() ? "/" : "");
-                files.put(
-                        path,
-                        Arrays.copyOf(
-                                contents.getOrDefault(link.target(), new byte[0]),
-                                sizes.getOrDefault(link.target(), 0)));
+                inodes.put(path, link.target());
                 if (link.isDirectory()) {
-                    collect(link.target(), path, files);
+                    collect(link.target(), path, inodes);
                 }
             }
         }

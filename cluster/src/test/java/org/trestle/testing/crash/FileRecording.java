@@ -31,6 +31,9 @@ import org.trestle.base.crypto.Digests;
  * <p>The disk writes a sector of 512 bytes completely or not at all, and a rename is atomic. Nothing else is assumed:
  * sectors, file sizes and directory entries reach the disk in any order until their own file or directory is flushed.
  *
+ * <p>A {@link DiskFault} makes one operation fail. A failed write stores half of its sectors. After a failed flush, as on Linux, the
+ * file's unflushed sectors remain readable, but no later flush stores them unless they change again.
+ *
  * @param <A> describes what the code under test has acknowledged; compared with {@code equals}
  */
 public final class FileRecording<A> {
@@ -53,6 +56,8 @@ public final class FileRecording<A> {
     private final List<String> trace = new ArrayList<>();
     private DiskImage flushed = new DiskImage();
     private A acknowledged;
+    private DiskFault fault = DiskFault.none();
+    private boolean halted;
     private Predicate<String> isIrrelevant = path -> false;
 
     private FileRecording(Path root, DirectoryObserver observer, A acknowledged) {
@@ -90,9 +95,60 @@ public final class FileRecording<A> {
     static void observe(Path path, @Nullable Object flushedKey) throws IOException {
         for (FileRecording<?> recording : ACTIVE) {
             if (path.startsWith(recording.root)) {
-                recording.observe(flushedKey);
+                if (flushedKey == null) {
+                    recording.observe(null);
+                } else {
+                    recording.flush(path, flushedKey);
+                }
             }
         }
+    }
+
+    /** Returns whether a write is to fail. */
+    static boolean failsWrite(Path path) throws IOException {
+        for (FileRecording<?> recording : ACTIVE) {
+            if (path.startsWith(recording.root) && recording.isWriteFailing(path)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private synchronized boolean isWriteFailing(Path path) throws IOException {
+        if (halted) {
+            throw new IOException("the process has halted");
+        }
+        return fault.strikes("write", path);
+    }
+
+    private synchronized void flush(Path path, Object fileKey) throws IOException {
+        if (halted) {
+            return;
+        }
+        if (fault.strikes("flush", path)) {
+            observe(null);
+            unflushed.removeIf(
+                    change -> change instanceof DiskChange.Sector && change.inode() == observer.inode(fileKey));
+            addMoment();
+            throw new IOException("Input/output error");
+        }
+        observe(fileKey);
+    }
+
+    /** Applies the fault to the writes and flushes from now on. */
+    public synchronized void inject(DiskFault next) {
+        fault = next;
+    }
+
+    /** While the code under test counts as halted, it can neither write nor flush, even when the test closes its files. */
+    public synchronized void setHalted(boolean now) {
+        halted = now;
+    }
+
+    /** Restricts the crashes to those after the last recorded change. */
+    public FileRecording<A> atTheEnd() {
+        moments.subList(0, moments.size() - 1).clear();
+        return this;
     }
 
     private synchronized void observe(@Nullable Object flushedKey) throws IOException {
@@ -146,7 +202,7 @@ public final class FileRecording<A> {
     public int forEachCrash(Path directory, Step<A> check) throws IOException {
         Set<List<?>> seen = new HashSet<>();
         for (Moment<A> moment : moments) {
-            for (List<DiskChange> kept : combinations(moment.unflushed())) {
+            for (List<DiskChange> kept : combinations(relevantChanges(moment))) {
                 Map<String, byte[]> files = moment.flushed().with(kept).files();
                 if (seen.add(List.of(fingerprint(files), moment.acknowledged()))) {
                     write(files, directory);
@@ -162,6 +218,19 @@ public final class FileRecording<A> {
             }
         }
         return seen.size();
+    }
+
+    /** Omits the sectors of disregarded temporary files, whose combinations would all count as one state. */
+    private List<DiskChange> relevantChanges(Moment<A> moment) {
+        Set<Integer> temporary = new HashSet<>();
+        moment.flushed().with(moment.unflushed()).inodes().forEach((path, inode) -> {
+            if (path.endsWith(".new") && isIrrelevant.test(path)) {
+                temporary.add(inode);
+            }
+        });
+        return moment.unflushed().stream()
+                .filter(change -> !temporary.contains(change.inode()))
+                .toList();
     }
 
     /** Of many changes, these are kept: each prefix, each suffix, each one alone, and all but each one. */

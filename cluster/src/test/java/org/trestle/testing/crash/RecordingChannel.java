@@ -40,6 +40,15 @@ public final class RecordingChannel extends FileChannel {
         FileRecording.observe(path, null);
     }
 
+    /** Writes half of the sectors and throws, if this write is to fail. */
+    void failIfDue(ByteBuffer source, long position) throws IOException {
+        if (FileRecording.failsWrite(path)) {
+            int intoSector = (int) ((position + source.remaining() / 2) % DiskChange.SECTOR_BYTES);
+            observed(file.write(source.slice().limit(Math.max(0, source.remaining() / 2 - intoSector)), position));
+            throw new IOException("Input/output error");
+        }
+    }
+
     private <T> T observed(T result) throws IOException {
         observe();
         return result;
@@ -65,16 +74,19 @@ public final class RecordingChannel extends FileChannel {
 
     @Override
     public int write(ByteBuffer source) throws IOException {
+        failIfDue(source, position());
         return observed(file.write(source));
     }
 
     @Override
     public int write(ByteBuffer source, long position) throws IOException {
+        failIfDue(source, position);
         return observed(file.write(source, position));
     }
 
     @Override
     public long write(ByteBuffer[] sources, int offset, int length) throws IOException {
+        failIfDue(sources[offset], position());
         return observed(file.write(sources, offset, length));
     }
 

@@ -3,6 +3,7 @@ package org.trestle.testing.crash;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 
 /** Stands in for the {@link RandomAccessFile} of Atomix. */
 public final class RecordingRandomAccessFile extends RandomAccessFile {
@@ -20,24 +21,24 @@ public final class RecordingRandomAccessFile extends RandomAccessFile {
 
     @Override
     public void write(int value) throws IOException {
-        super.write(value);
-        channel.observe();
+        write(new byte[] {(byte) value});
     }
 
     @Override
     public void write(byte[] bytes) throws IOException {
-        super.write(bytes);
-        channel.observe();
+        write(bytes, 0, bytes.length);
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
+        channel.failIfDue(ByteBuffer.wrap(bytes, offset, length), getFilePointer());
         super.write(bytes, offset, length);
         channel.observe();
     }
 
     @Override
     public void setLength(long length) throws IOException {
+        channel.failIfDue(ByteBuffer.allocate(0), 0);
         super.setLength(length);
         channel.observe();
     }

@@ -26,7 +26,10 @@ public final class DataDirectoryLock implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** Locks the directory. If it does not exist, it is created with access for its owner only. */
+    /**
+     * Locks the directory. If it does not exist, it is created with access for its owner only.
+     * The changes that an earlier process has made to it and its direct subdirectories become durable.
+     */
     public static DataDirectoryLock acquire(Path path) throws StartException {
         try {
             DurableFiles.createDirectories(
@@ -40,6 +43,7 @@ public final class DataDirectoryLock implements AutoCloseable {
                 throw new StartException("another node is running in " + path + other
                         + ": stop it first, or use another directory (--node DIR, or trestle.data)");
             }
+            DurableFiles.forceDirectories(path, 1);
             channel.truncate(0);
             channel.write(
                     ByteBuffer.wrap(Long.toString(ProcessHandle.current().pid()).getBytes(StandardCharsets.US_ASCII)));

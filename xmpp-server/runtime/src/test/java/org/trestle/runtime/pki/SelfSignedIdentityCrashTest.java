@@ -2,6 +2,7 @@ package org.trestle.runtime.pki;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -11,6 +12,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.runtime.process.DataDirectoryLock;
+import org.trestle.testing.crash.DiskFault;
 import org.trestle.testing.crash.FileRecording;
 import org.trestle.testing.crash.RecordFileOperations;
 
@@ -46,6 +50,26 @@ final class SelfSignedIdentityCrashTest {
             if (wasServed) {
                 assertEquals(certificate(data, now), recovered);
             }
+        });
+    }
+
+    @Test
+    void theCertificateThatIsServedAfterAFailedWriteAndARestartIsDurable(@TempDir Path data, @TempDir Path crashed) {
+        Instant now = Instant.now();
+        DiskFault.forEach(fault -> {
+            DurableFiles.deleteTree(data);
+            FileRecording<Boolean> recording = FileRecording.of(data, true, files -> {
+                files.inject(fault);
+                fault.retrying(() -> {
+                    Files.deleteIfExists(data.resolve("lock")); // The exit of a process releases its lock.
+                    DataDirectoryLock.acquire(data).close();
+                    return certificate(data, now);
+                });
+            });
+            recording
+                    .atTheEnd()
+                    .disregarding("lock")
+                    .forEachCrash(crashed, any -> assertEquals(certificate(data, now), certificate(crashed, now)));
         });
     }
 }

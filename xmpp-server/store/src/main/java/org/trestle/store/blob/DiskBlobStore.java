@@ -52,6 +52,7 @@ public final class DiskBlobStore implements BlobStore {
         this.directory = directory;
         this.freeSpace = freeSpace;
         DurableFiles.deleteTree(directory.resolve(INCOMING));
+        DurableFiles.forceDirectories(directory, 0);
     }
 
     /**
@@ -122,15 +123,19 @@ public final class DiskBlobStore implements BlobStore {
                 throw new IOException("the content is longer than its declared size");
             }
             requireSpace(piece.length);
-            ByteBuffer buffer = ByteBuffer.wrap(piece);
-            while (buffer.hasRemaining()) {
-                channel.write(buffer);
-            }
-            digest.update(piece);
-            writtenBytes += piece.length;
-            if (writtenBytes - flushedBytes >= FLUSH_BYTES) {
-                channel.force(false);
-                flushedBytes = writtenBytes;
+            try {
+                ByteBuffer buffer = ByteBuffer.wrap(piece);
+                while (buffer.hasRemaining()) {
+                    channel.write(buffer);
+                }
+                digest.update(piece);
+                writtenBytes += piece.length;
+                if (writtenBytes - flushedBytes >= FLUSH_BYTES) {
+                    channel.force(false);
+                    flushedBytes = writtenBytes;
+                }
+            } catch (IOException failure) {
+                throw abandon(failure);
             }
         }
 
@@ -143,10 +148,25 @@ public final class DiskBlobStore implements BlobStore {
             if (writtenBytes != size) {
                 throw new EOFException("the content ended after " + writtenBytes + " of " + size + " bytes");
             }
-            channel.force(true);
-            createDirectory(Objects.requireNonNull(target.getParent()));
-            DurableFiles.rename(temporary, target);
+            boolean isNew = Files.notExists(target);
+            try {
+                channel.force(true);
+                createDirectory(Objects.requireNonNull(target.getParent()));
+                DurableFiles.rename(temporary, target);
+            } catch (IOException failure) {
+                if (isNew && Files.notExists(temporary)) {
+                    target.toFile()
+                            .delete(); // Other nodes would count this copy, although a crash can undo its renaming.
+                }
+                throw abandon(failure);
+            }
             return HexFormat.of().formatHex(digest.digest());
+        }
+
+        /** Makes every retry fail too, because a second flush would not report the lost write. */
+        private IOException abandon(IOException failure) throws IOException {
+            channel.close();
+            return failure;
         }
 
         /** Discards the content, unless it has been published. */

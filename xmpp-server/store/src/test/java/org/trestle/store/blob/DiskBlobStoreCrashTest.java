@@ -13,6 +13,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.io.DurableFiles;
+import org.trestle.testing.crash.DiskFault;
 import org.trestle.testing.crash.FileRecording;
 import org.trestle.testing.crash.RecordFileOperations;
 
@@ -45,5 +47,33 @@ final class DiskBlobStoreCrashTest {
                 }
             }
         });
+    }
+
+    @Test
+    void everyVisibleBlobIsDurableAfterAFailedWriteOrFlush(@TempDir Path data, @TempDir Path crashed) {
+        DiskFault.forEach(fault -> {
+            DurableFiles.deleteTree(data);
+            FileRecording<Boolean> recording = FileRecording.of(data, true, files -> {
+                files.inject(fault);
+                DiskBlobStore store = open(data);
+                for (String name : NAMES) {
+                    fault.retrying(() -> store.size(name) < 0 ? upload(store, name, fault) : name);
+                }
+            });
+            recording.atTheEnd().forEachCrash(crashed, any -> {
+                for (String name : NAMES) {
+                    try (InputStream blob = open(crashed).open(name, 0)) {
+                        assertArrayEquals(CONTENT, blob.readAllBytes(), name);
+                    }
+                }
+            });
+        });
+    }
+
+    private static String upload(DiskBlobStore store, String name, DiskFault fault) throws Exception {
+        try (DiskBlobStore.Staged staged = store.stage(name, CONTENT.length)) {
+            staged.append(CONTENT);
+            return fault.retrying(staged::publish);
+        }
     }
 }
