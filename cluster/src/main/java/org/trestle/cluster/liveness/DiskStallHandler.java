@@ -22,6 +22,7 @@ import org.trestle.cluster.transport.PeerTransport;
  * Takes a node whose disk has stalled out of service, as far as the other members can replace it.
  *
  * <ul>
+ *   <li>If the healthy voters are a quorum, a leader resigns as soon as it suspects a stall, before commands time out.
  *   <li>If any other voter is healthy, the node ends its epoch, so that its clients move, and transfers leadership.
  *   <li>If the healthy voters are a quorum, the node also suspends its Raft traffic. This forces an election even if
  *       the Raft thread is blocked, and keeps requests from piling up for that thread.
@@ -94,6 +95,9 @@ public final class DiskStallHandler {
         long voters = status.members().stream().filter(LogStatus.Member::voting).count();
         boolean withdraws = stalled && healthy > 0;
         boolean suspends = stalled && healthy > voters / 2;
+        if (condition == DiskCondition.SUSPECTED && healthy > voters / 2) {
+            log.resignIfOthersCanFlush();
+        }
         suspendRaft.accept(suspends);
         liveness.withdraw(NodeDownReason.DISK_STALLED, withdraws);
         liveness.announceWithdrawal();

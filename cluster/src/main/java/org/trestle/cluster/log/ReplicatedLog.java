@@ -65,6 +65,9 @@ public interface ReplicatedLog {
      */
     CompletionStage<Void> transferLeadership();
 
+    /** Makes a leader whose disk is blocked give up leadership without that disk, if a quorum of the other members can flush. */
+    default void resignIfOthersCanFlush() {}
+
     /**
      * Sets whether this node avoids being the leader. If {@code on} is true, the node transfers leadership now, and
      * becomes leader again only if no other node can.

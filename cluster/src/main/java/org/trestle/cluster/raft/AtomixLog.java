@@ -80,6 +80,7 @@ final class AtomixLog implements ReplicatedLog {
     private final HistoryGuard history;
     private final LeadershipAvoidance avoidance;
     private final LeadershipTransfer leadershipTransfer;
+    private final BlockedLeaderHandler blockedLeader;
     private final PreVotePolicy preVotes;
     private final RaftMessageDispatcher handler;
     private final DiskSpaceGuard space;
@@ -143,14 +144,20 @@ final class AtomixLog implements ReplicatedLog {
         commitNotifier = new CommitNotifier(raft, entries, timers);
         LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
                 raft, control, timers, link, clock, settings.tuning(), settings.stateMachine()::isIdle);
+        leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance, topology);
+        blockedLeader = new BlockedLeaderHandler(raft, control, lightweightHeartbeats, leadershipTransfer);
         maintenance = RaftRolePeriodicTasks.of(
-                raft, clock, timers, lightweightHeartbeats, settings.tuning().heartbeatInterval());
+                raft,
+                clock,
+                timers,
+                lightweightHeartbeats,
+                blockedLeader,
+                settings.tuning().heartbeatInterval());
         RaftSafetyGuards guards = new RaftSafetyGuards(raft);
         history = new HistoryGuard(raft, settings, guards, backoff, this::changed);
         readers = new AtomixLogReaderRegistry(raft);
         appends = new AppendHandler(
                 new AppendHandler.Dependencies(raft, guards, clock, () -> leaderHeard(loss), readers), timers);
-        leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance, topology);
         preference = new LeaderPreference(raft, topology, clock, lightweightHeartbeats);
         WitnessCandidacy candidacy =
                 new WitnessCandidacy(raft, topology, clock, avoidance, maintenance.election(), timers);
@@ -176,7 +183,7 @@ final class AtomixLog implements ReplicatedLog {
                 new AppendPipeline(raft, topology, timers),
                 new EarlyCommitNotifier(raft, topology, commitNotifier, handler::settled));
         view = new LogStatusBuilder(raft, handler, clock, replica, link, leadershipTransfer, timers);
-        link.attach(raft, history, handler::serve);
+        link.attach(raft, history, lightweightHeartbeats::flushNanos, handler::serve);
         loss.attach(raft);
         // Run the command timeouts on a client event loop. A timeout completes the command's future, and the callbacks
         // of that future do client work, which must stay off the control threads.
@@ -597,6 +604,11 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public CompletionStage<Void> transferLeadership() {
         return leadershipTransfer.begin();
+    }
+
+    @Override
+    public void resignIfOthersCanFlush() {
+        blockedLeader.resignIfOthersCanFlush(() -> true);
     }
 
     @Override

@@ -36,32 +36,29 @@ final class CachingRaftLog extends RaftLog {
     private CachingRaftLog(
             RaftContext raft,
             SegmentedJournal<RaftLogEntry> journal,
-            LogDirectory directory,
-            AtomixLogFactory.Options options,
+            AtomixLog.Settings settings,
             SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         super(journal, false);
         this.raft = raft;
         this.journal = journal;
         this.snapshots = snapshots;
-        this.writes = new LogWriteGuard(directory.path(), options.halt());
+        this.writes = settings.writes();
         this.writer = new Writer();
         SegmentSwitcher segments = new SegmentSwitcher(journal);
         this.segmentRoller = new IdleSegmentRoller(segments);
-        this.flushes = new LogFlusher(
-                journal, directory.synced(), writes, options.disks().get(), raft.getThreadContext());
-        this.truncator = new LogTruncator(journal, segments, flushes, directory);
+        TimedLogDisk disk = new TimedLogDisk(settings.options().disks().get(), settings.timers()::nanos);
+        this.flushes = new LogFlusher(journal, settings.directory().synced(), writes, disk, raft.getThreadContext());
+        this.truncator = new LogTruncator(journal, segments, flushes, settings.directory());
         current = field(SegmentedJournalReader.class, "currentReader");
     }
 
     /** Replaces the log that Atomix has opened. Must be called before the first read or write. */
     @SuppressWarnings("unchecked") // The casts match the declared types of the Atomix fields.
-    static void set(
-            RaftContext raft, LogDirectory directory, AtomixLogFactory.Options options, SnapshotPolicy snapshots)
+    static void set(RaftContext raft, AtomixLog.Settings settings, SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         Object journal = field(RaftLog.class, "journal").get(raft.getLog());
-        CachingRaftLog log =
-                new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, directory, options, snapshots);
+        CachingRaftLog log = new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, settings, snapshots);
         raft.getLogReader().close();
         field(RaftContext.class, "raftLog").set(raft, log);
         field(RaftContext.class, "logWriter").set(raft, log.writer);

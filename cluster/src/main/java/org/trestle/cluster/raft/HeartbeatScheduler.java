@@ -18,6 +18,7 @@ import org.trestle.base.time.Timers;
 final class HeartbeatScheduler {
     private final RaftContext raft;
     private final LightweightHeartbeats lightweightHeartbeats;
+    private final BlockedLeaderHandler blocked;
     private final Timers timers;
     private final Duration interval;
     private final Method cancel;
@@ -27,10 +28,16 @@ final class HeartbeatScheduler {
     private volatile boolean onlyMember;
 
     /** @param interval the heartbeat interval while there are no entries to replicate */
-    HeartbeatScheduler(RaftContext raft, LightweightHeartbeats lightweightHeartbeats, Timers timers, Duration interval)
+    HeartbeatScheduler(
+            RaftContext raft,
+            LightweightHeartbeats lightweightHeartbeats,
+            BlockedLeaderHandler blocked,
+            Timers timers,
+            Duration interval)
             throws ReflectiveOperationException {
         this.raft = raft;
         this.lightweightHeartbeats = lightweightHeartbeats;
+        this.blocked = blocked;
         this.timers = timers;
         this.interval = interval;
         cancel = LeaderRole.class.getDeclaredMethod("cancelAppendTimer");
@@ -56,7 +63,7 @@ final class HeartbeatScheduler {
 
     /** Runs on the timer thread. The Raft thread is involved only if a member needs a full Atomix heartbeat. */
     private void sendHeartbeats(LeaderRole role) {
-        if (leader != role || raft.getRaftRole() != role) {
+        if (leader != role || raft.getRaftRole() != role || !blocked.keepsLeading()) {
             return;
         }
         long idleDelayNanos = lightweightHeartbeats.round();

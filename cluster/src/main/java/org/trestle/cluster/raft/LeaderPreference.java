@@ -25,7 +25,7 @@ final class LeaderPreference {
     private final TopologyView topology;
     private final QuorumContactTracker clock;
     private final LightweightHeartbeats heartbeats;
-    private final RecentDurations flushes;
+    private final TimedLogDisk disk;
     private final SlowDiskPolicy disks;
 
     /** Doubles with each attempt, because the member may reach this leader but no quorum. */
@@ -42,8 +42,8 @@ final class LeaderPreference {
         this.topology = topology;
         this.clock = clock;
         this.heartbeats = heartbeats;
-        this.flushes = CachingRaftLog.flusherOf(raft).durations();
-        this.disks = new SlowDiskPolicy(flushes);
+        this.disk = CachingRaftLog.flusherOf(raft).disk();
+        this.disks = new SlowDiskPolicy(disk);
     }
 
     /**
@@ -90,7 +90,7 @@ final class LeaderPreference {
         }
         LOG.warn(
                 "This leader hands over because its disk is slow: a flush takes {} ms here and {} ms on node={}; see \"trestle doctor\"",
-                Duration.ofNanos(flushes.median()).toMillis(),
+                Duration.ofNanos(disk.flushNanos()).toMillis(),
                 Duration.ofNanos(faster.flushNanos()).toMillis(),
                 faster.id().id());
         return faster.id();
@@ -100,8 +100,8 @@ final class LeaderPreference {
         List<SlowDiskPolicy.Voter> voters = new ArrayList<>();
         for (RaftMemberContext voter : raft.getCluster().getActiveMemberStates()) {
             MemberId id = voter.getMember().memberId();
-            long flushNanos = heartbeats.flushNanos(voter);
-            if (flushNanos != LightweightHeartbeats.NO_FLUSH_TIME && answers(id, now)) {
+            long flushNanos = heartbeats.flushNanos(id);
+            if (heartbeats.offersDisk(id) && answers(id, now)) {
                 voters.add(new SlowDiskPolicy.Voter(id, topology.rank(id), flushNanos, topology.distance(id)));
             }
         }

@@ -90,6 +90,15 @@ final class LeadershipTransfer {
                 timers.nanos() + raft.getElectionTimeout().toNanos());
     }
 
+    /** Ends this node's leadership of {@code term} without committing its entries, which would wait for its disk. */
+    void resign(long term, MemberId favorite) {
+        if (raft.getRole() == RaftServer.Role.LEADER && raft.getTerm() == term) {
+            transferredTerm = term;
+            raft.transition(RaftServer.Role.FOLLOWER);
+            release(favorite, new CompletableFuture<>());
+        }
+    }
+
     boolean isWaitingForSuccessor() {
         return waitingForSuccessor;
     }

@@ -1,5 +1,6 @@
 package org.trestle.cluster.raft;
 
+import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
@@ -56,8 +57,17 @@ final class LightweightHeartbeats {
     /** The members that support the longer heartbeat interval for an idle cluster. */
     private final Set<NodeId> idleCapable = ConcurrentHashMap.newKeySet();
 
-    /** The flush time in each member's latest response. Releases before 1.2 report none. */
-    private final Map<NodeId, Long> flushTimes = new ConcurrentHashMap<>();
+    /**
+     * The flush times in a member's response.
+     *
+     * @param medianNanos is {@link #NO_FLUSH_TIME} if the member is about to stop, or has a release before 1.2
+     * @param currentNanos see {@link TimedLogDisk#flushNanos}; for a release before 1.3, the median
+     */
+    private record DiskReport(long medianNanos, long currentNanos) {
+        static final DiskReport NONE = new DiskReport(NO_FLUSH_TIME, 0);
+    }
+
+    private final Map<NodeId, DiskReport> diskReports = new ConcurrentHashMap<>();
 
     private final BooleanSupplier idle;
     private final long idleDelayNanos;
@@ -106,7 +116,7 @@ final class LightweightHeartbeats {
         this.idle = idle;
     }
 
-    /** @param flushNanos supplies the flush time that this node reports to its leader, or {@link #NO_FLUSH_TIME} */
+    /** @param flushNanos supplies the median flush time that this node reports to its leader, or {@link #NO_FLUSH_TIME} */
     void receive(LongSupplier flushNanos, HeartbeatListener listener) {
         transport.onMessage(HEARTBEAT, (from, body) -> {
             if (body.readableBytes() < 4 * Long.BYTES) {
@@ -117,16 +127,17 @@ final class LightweightHeartbeats {
             long age = body.readLong();
             long sent = body.readLong();
             if (follows(from, term)) {
-                listener.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
-                slowestFlushNanos = body.readableBytes() >= Long.BYTES ? body.readLong() : 0;
+                listener.leader(term, commit, age, readOptional(body, 0));
+                slowestFlushNanos = readOptional(body, 0);
                 transport.send(
                         from,
                         ANSWER,
-                        message(4)
+                        message(5)
                                 .writeLong(term)
                                 .writeLong(sent)
                                 .writeLong(SUPPORTS_IDLE_DELAY)
-                                .writeLong(flushNanos.getAsLong()));
+                                .writeLong(flushNanos.getAsLong())
+                                .writeLong(CachingRaftLog.flusherOf(raft).disk().flushNanos()));
             }
             // If this node is not a follower of the sender, it does not answer. The sender then falls back to a full
             // Atomix heartbeat, and learns this node's term from the response.
@@ -136,28 +147,40 @@ final class LightweightHeartbeats {
                 long sent = Math.min(body.readLong(), timers.nanos());
                 answers.merge(from, sent, Math::max);
                 clock.acknowledged(MemberIds.member(from), sent);
-                if (body.isReadable()) {
+                if (readOptional(body, 0) == SUPPORTS_IDLE_DELAY) {
                     idleCapable.add(from);
                 } else {
                     idleCapable.remove(from);
                 }
-                flushTimes.put(
-                        from,
-                        body.readableBytes() >= 2 * Long.BYTES
-                                ? body.skipBytes(Long.BYTES).readLong()
-                                : NO_FLUSH_TIME);
+                long median = readOptional(body, NO_FLUSH_TIME);
+                long current = readOptional(body, median);
+                diskReports.put(from, new DiskReport(median, Math.max(0, current)));
             }
         });
     }
 
-    /** Returns the flush time that a member has last reported to this leader, or {@link #NO_FLUSH_TIME}. */
-    long flushNanos(RaftMemberContext member) {
-        return flushTimes.getOrDefault(node(member), NO_FLUSH_TIME);
+    /** Returns the current flush time that a member has last reported to this leader, or 0. */
+    long flushNanos(MemberId member) {
+        return diskReport(MemberIds.node(member)).currentNanos();
+    }
+
+    /** Returns whether a member has reported its flush time, and is not about to stop. */
+    boolean offersDisk(MemberId member) {
+        return diskReport(MemberIds.node(member)).medianNanos() != NO_FLUSH_TIME;
+    }
+
+    private DiskReport diskReport(NodeId member) {
+        return diskReports.getOrDefault(member, DiskReport.NONE);
     }
 
     /** Returns the flush time of the slowest member according to the leader, or 0 if it is unknown. */
     long slowestFlushNanos() {
         return slowestFlushNanos;
+    }
+
+    /** Reads a field that earlier releases do not send. */
+    private static long readOptional(ByteBuf body, long absent) {
+        return body.readableBytes() >= Long.BYTES ? body.readLong() : absent;
     }
 
     private static ByteBuf message(int numbers) {
@@ -189,7 +212,7 @@ final class LightweightHeartbeats {
     long round() {
         rounds++;
         slowestFlushNanos = raft.getCluster().getRemoteMemberStates().stream()
-                .mapToLong(this::flushNanos)
+                .mapToLong(member -> diskReport(node(member)).medianNanos())
                 .reduce(CachingRaftLog.flusherOf(raft).durations().median(), Math::max);
         before = next;
         long now = timers.nanos();
@@ -250,7 +273,7 @@ final class LightweightHeartbeats {
     /** Discards earlier responses when this node becomes leader. */
     void lead() {
         answers.clear();
-        flushTimes.clear();
+        diskReports.clear();
         lastActive = timers.nanos();
     }
 }

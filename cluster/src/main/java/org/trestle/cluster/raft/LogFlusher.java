@@ -47,7 +47,7 @@ final class LogFlusher {
     private final SegmentedJournal<?> journal;
     private final FlushedIndexFile indexFile;
     private final LogWriteGuard writes;
-    private final LogDisk disk;
+    private final TimedLogDisk disk;
     private final Executor raftThread;
     private final RecentDurations durations = new RecentDurations();
     private List<Waiter> waiters = new ArrayList<>();
@@ -75,7 +75,7 @@ final class LogFlusher {
             SegmentedJournal<?> journal,
             FlushedIndexFile indexFile,
             LogWriteGuard writes,
-            LogDisk disk,
+            TimedLogDisk disk,
             Executor raftThread)
             throws NoSuchFieldException {
         this.journal = journal;
@@ -94,7 +94,7 @@ final class LogFlusher {
         return durations;
     }
 
-    LogDisk disk() {
+    TimedLogDisk disk() {
         return disk;
     }
 

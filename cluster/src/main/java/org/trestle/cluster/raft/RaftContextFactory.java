@@ -117,8 +117,7 @@ final class RaftContextFactory {
             TermFile.set(context, writes);
             CachingRaftLog.set(
                     context,
-                    settings.directory(),
-                    options,
+                    settings,
                     new SnapshotPolicy(path.toFile(), options.segmentBytes(), type.machine()::allowsSnapshot));
             context.getLogWriter().flush(); // New files must be on disk before a term is stored in them.
             ApplyThrottle.set(context, sessions, onEntry);

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.transport.PeerException;
@@ -37,6 +38,7 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
 
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(5);
+    private static final long MAX_FLUSH_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final PeerTransport transport;
     private final PeerTransport entries;
@@ -48,6 +50,7 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private volatile @Nullable RaftContext context;
     private volatile @Nullable BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> local;
     private volatile @Nullable HistoryGuard history;
+    private volatile ToLongFunction<MemberId> flushNanos = member -> 0;
     private volatile boolean closed;
     private volatile boolean retired;
 
@@ -70,9 +73,11 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     void attach(
             RaftContext raft,
             HistoryGuard guard,
+            ToLongFunction<MemberId> reportedFlushNanos,
             BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler) {
         context = raft;
         history = guard;
+        flushNanos = reportedFlushNanos;
         local = handler;
     }
 
@@ -157,12 +162,12 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
                     new PeerException(PeerException.Kind.UNREACHABLE, "this log is closed"));
         }
         if (to.id().equals(transport.self().value())) {
-            return within(timeout(message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
+            return within(timeout(to, message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
         }
         byte[] encoded = RaftCodec.encode(
                 new RaftCodec.Envelope(message, note, RaftCodec.READS_COMPACT), compactReaders.contains(to));
         return (message instanceof AppendRequest || message instanceof CommandRequest ? entries : transport)
-                .request(MemberIds.node(to), SUBJECT, encoded, timeout(message))
+                .request(MemberIds.node(to), SUBJECT, encoded, timeout(to, message))
                 .toCompletableFuture()
                 .whenComplete((bytes, failure) -> {
                     if (failure != null) {
@@ -203,7 +208,12 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
         return bounded;
     }
 
-    private Duration timeout(Object message) {
+    private Duration timeout(MemberId to, Object message) {
+        if (message instanceof AppendRequest) {
+            // The response waits for two flushes of varying length. After a timeout, the member would get no entries
+            // for a while.
+            return backoff.requestTimeout().plusNanos(3 * Math.min(flushNanos.applyAsLong(to), MAX_FLUSH_NANOS));
+        }
         if (message instanceof InstallRequest) {
             return SNAPSHOT_TIMEOUT;
         }

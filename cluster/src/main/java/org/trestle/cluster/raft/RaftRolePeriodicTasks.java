@@ -16,12 +16,13 @@ record RaftRolePeriodicTasks(ElectionTimer election, HeartbeatScheduler heartbea
             QuorumContactTracker clock,
             Timers timers,
             LightweightHeartbeats lightweightHeartbeats,
+            BlockedLeaderHandler blocked,
             Duration silence)
             throws LogException {
         try {
             return new RaftRolePeriodicTasks(
                     new ElectionTimer(raft, clock, timers),
-                    new HeartbeatScheduler(raft, lightweightHeartbeats, timers, silence),
+                    new HeartbeatScheduler(raft, lightweightHeartbeats, blocked, timers, silence),
                     new CommitAdvancer(raft));
         } catch (ReflectiveOperationException otherVersion) {
             throw new LogException("unsupported version of the Atomix Raft library", otherVersion);

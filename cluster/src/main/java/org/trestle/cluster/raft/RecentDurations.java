@@ -17,11 +17,6 @@ final class RecentDurations {
         sorted = copy;
     }
 
-    /** Returns how many durations were ever added. Only the thread that adds may ask. */
-    long count() {
-        return count;
-    }
-
     long min() {
         return sorted[0];
     }

@@ -9,7 +9,8 @@ import org.trestle.cluster.log.MemberTopology.LeaderRank;
 
 /**
  * Decides when a leader hands over because of its disk. Every commit waits for the leader's flush, but only for the
- * fastest followers. A handover therefore helps if the other voters form a much faster quorum. Runs on the Raft thread.
+ * fastest followers. A handover therefore helps if the other voters form a much faster quorum. {@link BlockedLeaderHandler} acts
+ * sooner if a single flush is very long. Runs on the Raft thread.
  */
 final class SlowDiskPolicy {
     private static final long MARGIN_NANOS = Duration.ofMillis(5).toNanos();
@@ -27,7 +28,7 @@ final class SlowDiskPolicy {
         }
     }
 
-    private final RecentDurations flushes;
+    private final TimedLogDisk disk;
 
     /** Grows with each handover, because a disk may be slow only while its node leads. */
     private long waitNanos = MIN_WAIT_NANOS;
@@ -37,16 +38,16 @@ final class SlowDiskPolicy {
     private long slowSince;
     private long flushesAtHalfTime;
 
-    /** @param flushes this node's flush times */
-    SlowDiskPolicy(RecentDurations flushes) {
-        this.flushes = flushes;
+    /** @param disk this node's disk */
+    SlowDiskPolicy(TimedLogDisk disk) {
+        this.disk = disk;
     }
 
     /** Returns the voter to which this node should hand over now, or null. Call this periodically, with no voters unless this node leads. */
     @Nullable
     Voter successor(List<Voter> voters, int quorum, long now) {
         List<Voter> faster = voters.stream()
-                .filter(voter -> flushes.median() > 2 * voter.responseNanos() + MARGIN_NANOS)
+                .filter(voter -> disk.flushNanos() > 2 * voter.responseNanos() + MARGIN_NANOS)
                 .toList();
         if (faster.size() < quorum) {
             slow = false;
@@ -59,9 +60,9 @@ final class SlowDiskPolicy {
         }
         // An idle log keeps the times of a short disturbance, so all samples must be from the second half of the wait.
         if (now - slowSince < waitNanos / 2) {
-            flushesAtHalfTime = flushes.count();
+            flushesAtHalfTime = disk.count();
         }
-        if (now - slowSince < waitNanos || flushes.count() - flushesAtHalfTime < RecentDurations.SAMPLES) {
+        if (now - slowSince < waitNanos || disk.count() - flushesAtHalfTime < TimedLogDisk.MIN_FLUSHES) {
             return null;
         }
         slow = false;
@@ -82,7 +83,7 @@ final class SlowDiskPolicy {
                 long faster = voters.stream()
                         .filter(other -> other.flushNanos() < limit)
                         .count();
-                return faster + (flushes.median() < limit ? 1 : 0) >= quorum;
+                return faster + (disk.flushNanos() < limit ? 1 : 0) >= quorum;
             }
         }
         return false;

@@ -40,6 +40,14 @@ final class TermFile extends MetaStore {
         store.set(raft, new TermFile(raft.getStorage(), writes));
     }
 
+    static TermFile of(RaftContext raft) {
+        try {
+            return (TermFile) CachingRaftLog.field(RaftContext.class, "meta").get(raft);
+        } catch (ReflectiveOperationException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
     /** Returns the stored term, or 0 if there is none. */
     static long read(Path directory) throws IOException {
         Path path = directory.resolve(FILE);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,5 +93,19 @@ final class DiskStallDetectorTest {
             last = reported.poll(1, TimeUnit.MINUTES);
         }
         assertEquals(wanted, last);
+    }
+
+    @Test
+    void repeatedBlocksOfAnyLengthReachTheirCondition() {
+        for (int blocked = 0; blocked <= 40; blocked++) {
+            int samples = blocked + 1;
+            List<DiskCondition> reported = reports(LongStream.range(0, 5L * samples)
+                    .map(sample -> sample / samples)
+                    .toArray());
+            assertEquals(blocked >= 2, reported.contains(SUSPECTED), blocked + " intervals");
+            assertEquals(blocked >= 4, reported.contains(STALLED), blocked + " intervals");
+            assertEquals(
+                    blocked == 2 || blocked == 3, reported.contains(HEALTHY), "a stall lasts while the blocks recur");
+        }
     }
 }

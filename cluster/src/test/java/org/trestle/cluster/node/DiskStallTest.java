@@ -70,10 +70,7 @@ final class DiskStallTest {
 
     @Test
     void stalledNodesGiveWayAsLongAsAnotherNodeCanServe() throws Exception {
-        ClusterNode leader = nodes.stream()
-                .filter(node -> node.self().equals(nodes.get(0).status().leader()))
-                .findFirst()
-                .orElse(nodes.get(0));
+        ClusterNode leader = leader();
         List<ClusterNode> others = nodes.stream().filter(node -> node != leader).toList();
         ClusterNode survivor = others.get(0);
 
@@ -101,5 +98,20 @@ final class DiskStallTest {
         loopback.agree(nodes.toArray(ClusterNode[]::new));
         LoopbackCluster.await(leader.tables().barrier());
         assertEquals("one stalled", LoopbackCluster.text(leader, TABLE, "one stalled"));
+    }
+
+    @Test
+    void aLeaderResignsWhenItSuspectsAStall() throws Exception {
+        ClusterNode leader = leader();
+        conditions.put(leader, DiskCondition.SUSPECTED);
+        loopback.until(() -> leader().equals(leader) ? "the suspected node leads" : "");
+        assertFalse(leader.isWithdrawn());
+    }
+
+    private ClusterNode leader() {
+        return nodes.stream()
+                .filter(node -> node.self().equals(nodes.get(0).status().leader()))
+                .findFirst()
+                .orElse(nodes.get(0));
     }
 }

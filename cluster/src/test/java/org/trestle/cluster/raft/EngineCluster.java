@@ -98,7 +98,7 @@ final class EngineCluster {
     /** Returns the duration of a node's next flush. */
     Function<Node, Duration> flushTime = node -> Duration.ZERO;
 
-    private final Map<Node, SimDisk> disks = new HashMap<>();
+    final Map<Node, SimDisk> disks = new HashMap<>();
 
     EngineCluster(Path root, LogTuning tuning, long seed) {
         this.root = root;

@@ -20,6 +20,9 @@ final class SimDisk implements LogDisk {
     private long durableEnd;
     private long flushes;
 
+    /** Whether the flushes in the background lose their entries and fail. */
+    boolean failing;
+
     SimDisk(SimProcess process, Supplier<Duration> flushTime) {
         this.process = process;
         this.flushTime = flushTime;
@@ -51,6 +54,10 @@ final class SimDisk implements LogDisk {
             }
         });
         process.after(time, () -> {
+            if (failing) {
+                done.completeExceptionally(new IOException("Input/output error"));
+                return;
+            }
             durableEnd = number == flushes ? end : durableEnd;
             done.complete(time.toNanos());
         });

@@ -23,7 +23,9 @@ final class SimulatedTime extends RenamingClassLoader {
     }
 
     static Map<String, String> replacements(String className) {
-        if (className.startsWith("io.atomix.protocols.raft.") || className.endsWith(".WallClockTimestamp")) {
+        if (className.startsWith("io.atomix.protocols.raft.")
+                || className.endsWith(".WallClockTimestamp")
+                || className.endsWith(".LightweightHeartbeats")) {
             return ATOMIX;
         }
         return className.endsWith(".raft.AtomixLog") || className.endsWith(".raft.SnapshotFiles") ? THREADS : Map.of();

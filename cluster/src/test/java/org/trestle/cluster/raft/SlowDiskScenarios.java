@@ -2,6 +2,7 @@ package org.trestle.cluster.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.atomix.protocols.raft.impl.RaftContext;
@@ -16,10 +17,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.MemberTopology;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
+import org.trestle.cluster.sim.SimNetwork.Fate;
 
 /** Real engines with slow disks and the default timeouts. The first node leads at the start. Must be loaded by {@link SimulatedTime}. */
 public final class SlowDiskScenarios implements AutoCloseable {
@@ -67,6 +70,63 @@ public final class SlowDiskScenarios implements AutoCloseable {
         load(30);
         assertEquals(1, elections());
         assertEquals(0, flushMillis[leader().number - 1], "the flush time of the new leader");
+    }
+
+    /** No command of the other nodes may fail meanwhile. */
+    public void theLeaderIsReplacedWithinFifteenSeconds() {
+        medianMillis(cluster.alive(), 100, 30);
+        slowDown();
+        expectHandover(10);
+    }
+
+    public void aLeaderThatFlushesInTheBackgroundIsReplaced() {
+        cluster.flushTime = node -> Duration.ofMillis(3);
+        theLeaderIsReplacedWithinFifteenSeconds();
+    }
+
+    public void aLeaderWithFewCommandsIsReplaced() {
+        slowDown();
+        expectHandover(1);
+    }
+
+    public void aLeaderIsReplacedIfEveryThirdFlushIsSlow() {
+        int[] flushes = new int[flushMillis.length];
+        cluster.flushTime =
+                node -> Duration.ofMillis(++flushes[node.number - 1] % 3 == 0 ? flushMillis[node.number - 1] : 0);
+        expectHandover(10);
+    }
+
+    private void expectHandover(int perSecond) {
+        List<Node> healthy = cluster.alive().subList(1, flushMillis.length);
+        long began = cluster.timers.nanos();
+        long[] electedAt = {Long.MAX_VALUE};
+        node(2).log().context().addLeaderElectionListener(any -> electedAt[0] = cluster.timers.nanos());
+        medianMillis(healthy, perSecond, 17 * perSecond);
+        double seconds = (electedAt[0] - began) / 1e9;
+        System.out.printf(
+                "measured: flushes of %s ms move the leader after %.1f s%n", Arrays.toString(flushMillis), seconds);
+        assertTrue(seconds < (flushMillis[0] < 1300 ? 15 : 3), seconds + " s");
+        assertNotEquals(node(1).id, node(2).log().status().leader());
+        double delay = medianMillis(healthy, 10, 20);
+        assertTrue(delay < 5, delay + " ms");
+    }
+
+    public void aCrawlingFollowerKeepsUp() {
+        slowDown();
+        medianMillis(List.of(node(1)), 10, 100);
+        double delay = medianMillis(List.of(node(3)), 10, 100);
+        assertTrue(delay < 5, delay + " ms");
+        assertEquals(0, elections());
+    }
+
+    /** The followers have flushed all entries when the storage stalls, so only a further flush shows that they are blocked too. */
+    public void theLeaderStaysIfTheOthersCannotFlush() {
+        cluster.network.faults((subject, request, answer) ->
+                subject.equals("test-flush") ? new Fate(1, Duration.ofSeconds(2)) : Fate.ORDINARY);
+        slowDown();
+        medianMillis(List.of(node(2)), 10, 1);
+        cluster.timers.advance(Duration.ofSeconds(4));
+        assertEquals(0, elections());
     }
 
     public void theLeaderStays() {
@@ -163,22 +223,57 @@ public final class SlowDiskScenarios implements AutoCloseable {
     }
 
     public void anEntryThatIsReplacedDuringItsFlushIsNotAcknowledged() {
-        slowDown();
-        load(1);
-        cluster.timers.advance(Duration.ofMillis(300));
+        long last = prepareThird();
         RaftContext follower = node(3).log().context();
-        long last = follower.getLogWriter().getLastIndex();
         CompletableFuture<AppendResponse> replaced = appendToThird(firstTerm, last);
         cluster.timers.advance(Duration.ofMillis(2));
         assertEquals(last + 1, follower.getLogWriter().getLastIndex());
         CompletableFuture<AppendResponse> replacement = appendToThird(firstTerm + 1, last);
 
         assertFalse(cluster.await("the first response", replaced, TIMEOUT).succeeded());
-        assertTrue(cluster.await("the second response", replacement, TIMEOUT).succeeded());
+        assertSurvivesOnThird(replacement, firstTerm + 1, last + 1);
+    }
+
+    /** Lets the third node flush in the background, and returns its last index when it is idle. */
+    private long prepareThird() {
+        slowDown();
+        medianMillis(cluster.alive(), 20, 2 * RecentDurations.SAMPLES);
+        cluster.timers.advance(Duration.ofMillis(300));
+        return node(3).log().context().getLogWriter().getLastIndex();
+    }
+
+    private void assertSurvivesOnThird(CompletableFuture<AppendResponse> response, long term, long index) {
+        assertTrue(cluster.await("the response", response, TIMEOUT).succeeded());
         cluster.cutPower(node(3));
-        RaftContext restarted = cluster.start(3, Start.RESUME).log().context();
+        Node restarted = cluster.start(3, Start.RESUME);
         assertEquals(
-                firstTerm + 1, restarted.getLogWriter().getLastEntry().entry().term());
+                new LastEntry(term, index),
+                cluster.await("the last entry", restarted.log().lastEntry(), TIMEOUT));
+    }
+
+    public void anEntryThatArrivesDuringAFlushWaitsForTheNextOne() {
+        long last = prepareThird();
+        appendToThird(firstTerm, last);
+        cluster.timers.advance(Duration.ofMillis(5));
+        assertSurvivesOnThird(appendToThird(firstTerm, last + 1), firstTerm, last + 2);
+    }
+
+    public void theReplacementOfAFlushedEntryWaitsForItsOwnFlush() {
+        long last = prepareThird();
+        assertTrue(cluster.await("the first response", appendToThird(firstTerm, last), TIMEOUT)
+                .succeeded());
+        assertSurvivesOnThird(appendToThird(firstTerm + 1, last), firstTerm + 1, last + 1);
+    }
+
+    public void aFlushThatFailsInTheBackgroundStopsTheNode() {
+        long last = prepareThird();
+        List<Node> halted = new ArrayList<>();
+        cluster.onHalt = (node, why) -> halted.add(node);
+        cluster.disks.get(node(3)).failing = true;
+        CompletableFuture<AppendResponse> response = appendToThird(firstTerm, last);
+        cluster.timers.advance(Duration.ofMillis(200));
+        assertEquals(List.of(node(3)), halted);
+        assertFalse(response.isDone());
     }
 
     private CompletableFuture<AppendResponse> appendToThird(long term, long after) {

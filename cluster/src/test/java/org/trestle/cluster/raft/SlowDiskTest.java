@@ -1,11 +1,15 @@
 package org.trestle.cluster.raft;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
+
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.io.DurableFiles;
 
 /** Runs the {@link SlowDiskScenarios}. Time is simulated, so the delays do not depend on the machine. */
@@ -23,6 +27,10 @@ final class SlowDiskTest {
         "aFollowerRecoversWithAHistoryBeyondItsLog, 0 0 30",
         "aFollowerRecoversWithASnapshotBeyondItsLog, 0 0 30",
         "anEntryThatIsReplacedDuringItsFlushIsNotAcknowledged, 0 0 30",
+        "anEntryThatArrivesDuringAFlushWaitsForTheNextOne, 0 0 30",
+        "theReplacementOfAFlushedEntryWaitsForItsOwnFlush, 0 0 30",
+        "aFlushThatFailsInTheBackgroundStopsTheNode, 0 0 30",
+        "theLeaderIsReplacedWithinFifteenSeconds, 2500 0 0",
         "aDistantFollowerThatCompletesTheQuorumWaitsForItsDisk, 0 0 30"
     })
     void holds(String scenario, String flushMillis) throws Throwable {
@@ -60,6 +68,12 @@ final class SlowDiskTest {
         "theLeaderStays, 4 0 0",
         "theLeaderStays, 200 200 200",
         "theLeaderStays, 400 400 400",
+        "theLeaderStays, 700 700 700",
+        "theLeaderStays, 1500 1500 1500",
+        "theLeaderStays, 1500 1500 0",
+        "theLeaderStays, 0 1500 1500",
+        "theLeaderStaysIfTheOthersCannotFlush, 2000 0 0",
+        "theLeaderIsReplacedWithinFifteenSeconds, 2500 0 0 0 0",
         "aShortDisturbanceOfAnIdleLeaderChangesNothing, 30 0 0",
         "thePreferredSiteLeadsAgainOnlyWithAFastDisk, 30 0 0",
         "aPowerFailureLosesNothingAcknowledged, 30 0 30",
@@ -67,5 +81,25 @@ final class SlowDiskTest {
     })
     void holdsWithOtherDisks(String scenario, String flushMillis) throws Throwable {
         holds(scenario, flushMillis);
+    }
+
+    @Tag("slow")
+    @ParameterizedTest(name = "flushes of {0} ms")
+    @ValueSource(ints = {25, 100, 200, 350, 600, 900, 1100, 1500, 2500, 3900, 10_000})
+    void noFlushTimeFallsBetweenTheThresholds(int millis) {
+        assertAll(Stream.of(
+                        "theLeaderIsReplacedWithinFifteenSeconds",
+                        "aLeaderThatFlushesInTheBackgroundIsReplaced",
+                        "aLeaderWithFewCommandsIsReplaced",
+                        "aLeaderIsReplacedIfEveryThirdFlushIsSlow")
+                .map(scenario -> () -> holds(scenario, millis + " 0 0")));
+    }
+
+    /** With longer flushes, the disk counts as stalled. */
+    @Tag("slow")
+    @ParameterizedTest(name = "flushes of {0} ms")
+    @ValueSource(ints = {200, 350, 600, 1500, 2500, 4000})
+    void aCrawlingFollowerKeepsUp(int millis) throws Throwable {
+        holds("aCrawlingFollowerKeepsUp", "0 0 " + millis);
     }
 }
