@@ -102,7 +102,7 @@ final class DiskDamageTest {
         flip(file("raft-1.log"), 200_000);
         String message = refusal();
         assertTrue(message.contains("raft-1.log is damaged at position"), message);
-        assertTrue(message.contains("remove the node from the cluster"), message);
+        assertTrue(message.contains("trestle data set-aside"), message);
         assertEquals(message, refusal(), "the check modified no file");
     }
 
