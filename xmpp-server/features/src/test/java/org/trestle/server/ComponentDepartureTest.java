@@ -2,6 +2,7 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.netty.buffer.ByteBufAllocator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 
 /** A call bridge learns who has left, whichever of its connections had received their presence. */
 final class ComponentDepartureTest extends PictureFixture {
@@ -80,6 +84,25 @@ final class ComponentDepartureTest extends PictureFixture {
         pass(3);
         cluster.log().lag(cluster.node(2).self(), false);
         assertEquals(Map.of(), available(bridge));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestartedNodeRepeatsUnavailablePresenceUnlessItsSenderIsBack(boolean isBack) throws Exception {
+        Presence leave = Presence.of(Presence.Type.UNAVAILABLE, alice.jid, CALL);
+        Frame.RoutedStanza saved = new Frame.RoutedStanza(
+                RecipientSelectionMode.ONLY, 0, "connection", alice.endpoint().id(), 2, leave);
+        alice.closeStream();
+        if (isBack) {
+            send(cluster.node(1).client("alice", "a"), JOIN);
+        }
+
+        TestCluster.Node restarted = cluster.node(0);
+        restarted.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(1, 1, saved)));
+        cluster.settleAll();
+        restarted.lanes.get(0).execute(() -> restarted.onReturned(restarted.id));
+
+        assertEquals(isBack ? 0 : 1, received(bridge, Presence.Type.UNAVAILABLE).size());
     }
 
     @Test

@@ -259,7 +259,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     /** Records a stanza for a component on its sender's event loop. Returns false if it is presence whose end could not be announced. */
     public boolean admitsForComponent(Envelope envelope) {
         Jid from = envelope.stanza().from();
-        if (from == null || !(envelope.stanza() instanceof Presence presence && isAvailability(presence))) {
+        if (from == null
+                || ComponentDepartures.isDeparture(envelope)
+                || !(envelope.stanza() instanceof Presence presence && isAvailability(presence))) {
             return true;
         }
         Jid to = envelope.recipient();

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.route.delivery;
 
 import io.netty.util.concurrent.FastThreadLocal;
+import java.util.Objects;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -212,8 +213,13 @@ public final class ReturnedStanzaHandler {
     /** Handles a stanza that a component may or may not have received. */
     private void handleUnknownComponentOutcome(Stanza stanza) {
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-            // Resend it, because a duplicate unavailable presence is harmless.
-            router.reroute(new Envelope(stanza, null, 1), "");
+            // As a departure, it is dropped if its sender has become available again in the meantime.
+            Jid from = Objects.requireNonNull(stanza.from());
+            router.reroute(
+                    ComponentDepartures.of(from, Envelope.recipient(stanza), 0)
+                            .with(stanza)
+                            .nextHop(),
+                    "");
         } else {
             bounceOrResend(stanza);
         }
