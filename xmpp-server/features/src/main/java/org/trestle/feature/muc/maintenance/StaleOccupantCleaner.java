@@ -61,6 +61,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
     private final Endpoints endpoints;
     private final DeliveryServices delivery;
     private final BackgroundTaskHealth monitor;
+    private final ComponentRemovalNotifier components;
     private final AtomicBoolean retrying = new AtomicBoolean();
     private volatile Timers.@Nullable Timer next;
     private volatile boolean stopped;
@@ -78,6 +79,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
         this.presenceHandler = presenceHandler;
         this.writer = writer;
         this.cleanup = cleanup;
+        this.components = new ComponentRemovalNotifier(services, store);
         this.timers = services.timers();
         this.endpoints = services.endpoints();
         this.delivery = services.delivery();
@@ -91,6 +93,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
                 removeUnadmitted(store.at(BareJid.of(after.key())));
             }
         });
+        store.listen(components);
         store.listen(new RoomListener() {
             @Override
             public void onJoined(BareJid room, Occupant occupant, boolean isHere) {
@@ -127,6 +130,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
         return () -> {
             ofConnectors.close();
             stopped = true;
+            components.stop();
             ofRooms.close();
             closures.close();
             listening.close();
