@@ -182,6 +182,33 @@ final class FederationFailoverTest {
         }
     }
 
+    private static String request(String user, String id) {
+        return "<iq type='set' id='" + id + "' to='" + user + "@b.test/r'><act xmlns='urn:example'/></iq>";
+    }
+
+    @Test
+    void aResentRequestNeverBothArrivesAndGetsADefiniteError() throws Exception {
+        try (Wire alice = a.client(0, "alice");
+                Wire bob = b.client(2, "bob")) {
+            connectFirstNodes(bob);
+            b.cluster.node(0).barriersBlocked = true;
+            alice.send(request("bob", "arrived") + request("carol", "refused")).until("id=.refused.*?</iq>");
+            bob.until("id=.arrived");
+            bob.abort();
+            TestCluster.awaitCondition(
+                    "the session has ended",
+                    () -> b.cluster.node(1).directory.bindings("bob@b.test").isEmpty());
+            try (Wire carol = b.client(2, "carol")) {
+                b.lose(0);
+                alice.send(request("carol", "new"));
+
+                assertEquals("new", carol.until("id=.(refused|new)").group(1));
+                String error = alice.until("id=.arrived.*?</iq>").group();
+                assertTrue(error.contains("may or may not have been delivered"), error);
+            }
+        }
+    }
+
     @Test
     void aResumptionDoesNotAcknowledgeAStanzaThatIsStillInFlight() throws Exception {
         try (Wire alice = a.client(2, "alice");

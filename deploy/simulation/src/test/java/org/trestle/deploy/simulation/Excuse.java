@@ -26,8 +26,7 @@ enum Excuse {
     ONLY_IN_ARCHIVE,
     /** A stanza arrived, and its sender got an error which says that the outcome is unknown. */
     UNKNOWN_OUTCOME,
-    /** A stanza arrived, its sender resent it after a failover, and the recipient's session had ended by then. */
-    RESEND_REFUSED,
+
     /** A stanza was returned because a commit failed or timed out. */
     FAILED_COMMIT,
     /** A direct stanza and one in the log swapped places while the recipient moved or logged in, or a node with a copy was out. */

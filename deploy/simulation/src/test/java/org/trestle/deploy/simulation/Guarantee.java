@@ -318,13 +318,7 @@ final class Guarantee {
                             || incidents.logsInDuring(stanza.recipient, stanza.micros(), arrival, refusal),
                     Excuse.UNKNOWN_OUTCOME);
         }
-        // The duplicate filter that knew of the first copy has ended with the recipient's session or connection.
-        boolean hasLostFilter = stanza.recipient.equals(Workload.PLAIN_BRIDGE)
-                ? wasBridgeAbsent(stanza)
-                : incidents.logsInAfter(stanza.recipient, arrival.micros()) || arrival.type() == EventType.GETS_LATE;
-        if (hasLostFilter && copies.of(stanza.number, Way.READ).size() > 1 && forBounce(stanza, error) != null) {
-            return Excuse.RESEND_REFUSED;
-        }
+
         return when(isRepeatedOnNewStream(stanza), Excuse.LINK_NOT_RESUMED);
     }
 

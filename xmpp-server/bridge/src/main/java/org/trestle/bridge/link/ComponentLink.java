@@ -1,5 +1,6 @@
 package org.trestle.bridge.link;
 
+import com.google.common.primitives.Ints;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -266,11 +267,22 @@ public final class ComponentLink extends FailoverLink {
     /** Records the origin that a node has announced for a stanza, and returns whether the stanza is new. */
     private boolean isNew(Origin origin) {
         if (origin.id() != null) {
+            recordRefusal(origin.id());
             return origins.add(origin.id());
         }
         boolean isNew = origin.position().isAfter(position);
         position = isNew ? origin.position() : position;
         return isNew;
+    }
+
+    /** The origin of an error names the sequence and the number of the stanza that it refuses. */
+    private void recordRefusal(String originId) {
+        if (originId.startsWith(ReceivedOriginSet.REFUSAL_PREFIX) && originId.contains('/' + uniqueName + '/')) {
+            Integer number = Ints.tryParse(originId.substring(originId.lastIndexOf('/') + 1));
+            if (number != null) {
+                output.onRefused(number);
+            }
+        }
     }
 
     private String positionAttribute() {

@@ -23,7 +23,7 @@ final class ReceivedOriginSet {
     private static final int MAX_SENDERS = 30_000;
 
     /** Marks an error that has the number of the refused stanza. These arrive in any order. */
-    private static final String REFUSAL_PREFIX = "!";
+    static final String REFUSAL_PREFIX = "!";
 
     /** No node resends a stanza this late. A sender that was idle for longer may have a number that has wrapped around. */
     private static final long RESEND_WINDOW_NANOS = Duration.ofMinutes(5).toNanos();

@@ -7,7 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
@@ -65,6 +67,10 @@ final class StanzaResendBuffer {
 
     private final Deque<Entry> unacknowledged = new ArrayDeque<>();
     private final Map<String, Request> requests = BoundedMap.lru(MAX_TRACKED_REQUESTS);
+
+    /** The numbers of the unacknowledged stanzas that the cluster has returned with an error. */
+    private final Set<Integer> refused = new HashSet<>();
+
     private long bytes;
     private long acknowledged;
 
@@ -119,7 +125,21 @@ final class StanzaResendBuffer {
 
     /** Writes all unacknowledged stanzas to a new connection. */
     void resend(Consumer<byte[]> connection) {
-        unacknowledged.forEach(entry -> write(entry, connection));
+        int number = (int) acknowledged;
+        for (Entry entry : unacknowledged) {
+            if (refused.contains(++number)) {
+                connection.accept(PLACEHOLDER);
+            } else {
+                write(entry, connection);
+            }
+        }
+    }
+
+    /** Keeps a stanza from being resent, because its sender has been told that it was not delivered. */
+    void onRefused(int number) {
+        if (Integer.compareUnsigned(number - 1 - (int) acknowledged, unacknowledged.size()) < 0) {
+            refused.add(number);
+        }
     }
 
     private static void write(Entry entry, Consumer<byte[]> connection) {
@@ -135,6 +155,7 @@ final class StanzaResendBuffer {
     void acknowledge(long count) {
         for (; acknowledged < count; acknowledged++) {
             Entry entry = unacknowledged.remove();
+            refused.remove((int) (acknowledged + 1));
             bytes -= entry.bytes.length + OVERHEAD_BYTES;
             if (entry.request != null && !entry.request.resent) {
                 requests.remove(entry.request.id, entry.request);

@@ -16,6 +16,7 @@ import org.trestle.protocol.connector.NodeList;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 
 final class ComponentLinkTest {
@@ -82,6 +83,17 @@ final class ComponentLinkTest {
         a.link.closed("reset", false);
         assertEquals(List.of("sequence-1", "two"), ids(b));
         accept("c");
+    }
+
+    @Test
+    void aMessageThatWasReturnedIsNotResent() {
+        connect();
+        assertTrue(link.send(Message.of(Message.Type.NORMAL, BRIDGE, Jid.of("bob@example.com/desk"))));
+        send("two");
+        b.send("<origin xmlns='urn:trestle:connector:0' stanza='1' id='!@cb1.example.com/" + link.uniqueName + "/1'/>"
+                + "<message type='error' from='bob@example.com/desk' to='cb1.example.com'/>");
+        a.link.closed("reset", false);
+        assertEquals(List.of("sequence-0", "answered", "two"), ids(b));
     }
 
     @Test

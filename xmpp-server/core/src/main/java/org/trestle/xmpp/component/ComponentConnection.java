@@ -223,11 +223,10 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         return order;
     }
 
-    /** The node cannot tell which of a connector's stanzas have been sent over another connection before. */
     @Override
     protected StreamPosition receivedPosition() {
         int number = context().replication().supportsFailover() ? sequence.number() : 0;
-        return new StreamPosition(sequence.name(), number, connector != null);
+        return new StreamPosition(sequence.name(), number, sequence.isResending());
     }
 
     @Override

@@ -33,6 +33,7 @@ final class ComponentStanzaAckCounter {
     private String name;
     private int count;
     private int requests;
+    private boolean isResending;
 
     ComponentStanzaAckCounter(Endpoint connection, NodeReplicationStatus replication) {
         this.connection = connection;
@@ -47,6 +48,11 @@ final class ComponentStanzaAckCounter {
     /** Returns the sequence number of the stanza being handled. */
     int number() {
         return count;
+    }
+
+    /** A component resends between the request that continues its sequence on this connection and its next request. */
+    boolean isResending() {
+        return isResending;
     }
 
     void next() {
@@ -69,10 +75,13 @@ final class ComponentStanzaAckCounter {
                     "set a <sequence/> with a name (up to 64 letters, digits, - and _) and the count of stanzas sent so far");
             return;
         }
+        String previousName = name;
+        int previousCount = count;
         name = connection.audience() + '/' + requestedName;
         // Truncating the count to an int is harmless, because sequence numbers may wrap around and are compared by
         // subtraction.
         count = (int) Long.parseLong(requestedCount);
+        isResending = !name.equals(previousName) || count != previousCount;
         if (requests == MAX_PENDING_REQUESTS) {
             refuse(
                     request,

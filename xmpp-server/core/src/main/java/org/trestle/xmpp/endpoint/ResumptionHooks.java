@@ -38,8 +38,8 @@ public interface ResumptionHooks {
     String sequenceId();
 
     /**
-     * Returns whether the stanza being handled may be a duplicate, because it comes from a remote server that has
-     * resumed its stream and is resending stanzas.
+     * Returns whether the stanza being handled may be a duplicate, because its sender has just continued on a new
+     * connection. An error for it must say that its outcome is unknown.
      */
     boolean mayBeResending();
 

@@ -129,7 +129,8 @@ final class FrameDispatcher {
         Stanza stanza = routed.stanza();
         StanzaSource source = new OtherNodeStanzaSource(
                 link, node, sourceOf(stanza), PresenceSenderIdentity.sessionOf(routed.session()), priorityOf(routed));
-        Envelope envelope = new Envelope(stanza, source, routed.hops() + 1, routed.session(), routed.number(), receipt);
+        Envelope envelope = new Envelope(
+                stanza, source, routed.hops() + 1, routed.session(), routed.number(), routed.mayBeResent(), receipt);
         if (routed.recipient() == RecipientSelectionMode.ADDRESS) {
             router.accept(envelope);
         } else {

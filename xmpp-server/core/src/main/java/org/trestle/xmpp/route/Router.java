@@ -336,7 +336,7 @@ public final class Router implements StanzaRouter {
             route(stanza, sender);
             return;
         }
-        Envelope envelope = new Envelope(stanza, sender, 0, sender.sequenceId(), number);
+        Envelope envelope = Envelope.numbered(stanza, sender);
         RouteHooks.Refusal refusal = hooks.applyFilters(stanza, sender);
         if (refusal == null) {
             dispatch(envelope, null);
@@ -373,7 +373,14 @@ public final class Router implements StanzaRouter {
     }
 
     private @Nullable StanzaError forward(Stanza stanza, Jid originator, ForwardedSource source) {
-        Envelope envelope = new Envelope(stanza, null, 0, source.sequenceId(), source.sequenceNumber());
+        Envelope envelope = new Envelope(
+                stanza,
+                null,
+                0,
+                source.sequenceId(),
+                source.sequenceNumber(),
+                source.sender().mayBeResending(),
+                null);
         RouteHooks.Refusal refusal = hooks.applyFilters(stanza, null);
         MessageArchiver archiver = hooks.archiver();
         try {

@@ -116,9 +116,10 @@ final class AccountArchiver implements MessageArchiver {
             Message message, ConnectedPeer sender, @Nullable BareJid author, @Nullable BareJid recipient) {
         String sequenceId = sender.sequenceId();
         int number = sender.sequenceNumber();
+        boolean mayBeResent = sender.mayBeResending();
         Consumer<StanzaError> refuse = error -> {
             refused.increment();
-            context.router().refuse(message, error, sequenceId, number);
+            context.router().refuse(message, mayBeResent ? error.withUnknownOutcome() : error, sequenceId, number);
         };
         CompletableFuture<Void> committed;
         try {

@@ -18,7 +18,6 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
-import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
@@ -43,11 +42,6 @@ public final class OfflineFeature implements Feature {
     private static final StanzaError NOT_STORED = StanzaError.of(
             StanzaError.Condition.RECIPIENT_UNAVAILABLE,
             "the recipient is offline, and the cluster could not store the message; try again");
-
-    private static final StanzaError NOT_KEPT = StanzaError.of(
-            StanzaError.Condition.RECIPIENT_UNAVAILABLE,
-            "the recipient's session has ended, and the cluster could not store the message; it may or may not have "
-                    + "been delivered");
 
     private static final StanzaError FULL = new StanzaError(
             StanzaError.Type.WAIT,
@@ -181,11 +175,13 @@ public final class OfflineFeature implements Feature {
             if (failed != null && archived && copies != null) {
                 copies.add(account, message); // The archive has the message, so it can no longer be refused.
             } else if (failed != null) {
+                StanzaError error = CommitFailureStanzaErrors.isStateFull(failed) ? FULL : NOT_STORED;
                 refuse(
                         context.router(),
                         message,
                         sender,
-                        CommitFailureStanzaErrors.isStateFull(failed) ? FULL : (isRedelivery ? NOT_KEPT : NOT_STORED));
+                        origin,
+                        isRedelivery || origin.mayBeResent() ? error.withUnknownOutcome() : error);
             } else if (failed == null && !context.services().accounts().exists(account.toString())) {
                 store.remove(store.of(account.toString()).stream().map(Row::key).toList());
             }
@@ -229,15 +225,16 @@ public final class OfflineFeature implements Feature {
     }
 
     private static void refuse(
-            StanzaRouter router, Message message, @Nullable StanzaSource sender, StanzaError stanzaError) {
-        Stanza error = stanzaError.error(message);
-        if (error == null) {
-            return;
-        }
+            StanzaRouter router,
+            Message message,
+            @Nullable StanzaSource sender,
+            StanzaOrigin origin,
+            StanzaError error) {
+        Runnable refusal = () -> router.refuse(message, error, origin.sequenceId(), origin.sequenceNumber());
         if (sender instanceof ConnectedPeer endpoint) {
-            endpoint.onLoop(() -> router.route(error, null));
+            endpoint.onLoop(refusal);
         } else {
-            router.route(error, null);
+            refusal.run();
         }
     }
 

@@ -21,6 +21,9 @@ public record StanzaError(
         @Nullable Element application,
         List<Element> extensions) {
 
+    /** Ends the text of an error whose stanza may have arrived nevertheless. */
+    public static final String UNKNOWN_OUTCOME = "this stanza may or may not have been delivered";
+
     public StanzaError {
         extensions = List.copyOf(extensions);
     }
@@ -102,6 +105,19 @@ public record StanzaError(
             return new Message(Message.Type.ERROR, message.from(), message.to(), message.id(), null, content);
         }
         return new Presence(Presence.Type.ERROR, stanza.from(), stanza.to(), stanza.id(), null, content);
+    }
+
+    /** Returns this error for a stanza of which another copy may have arrived. */
+    public StanzaError withUnknownOutcome() {
+        return reportsUnknownOutcome(text)
+                ? this
+                : new StanzaError(
+                        type, condition, (text == null ? "" : text + "; ") + UNKNOWN_OUTCOME, application, extensions);
+    }
+
+    /** Returns whether this is the text of an error {@linkplain #withUnknownOutcome with an unknown outcome}. */
+    public static boolean reportsUnknownOutcome(@Nullable String text) {
+        return text != null && text.endsWith(UNKNOWN_OUTCOME);
     }
 
     /** Returns the {@code error} element in {@code jabber:client}. */

@@ -32,6 +32,11 @@ public interface StanzaOrigin {
     /** Returns the sender's sequence number, or 0 if the stanza has none. */
     int sequenceNumber();
 
+    /** Returns whether the sender may have sent the stanza before, so that an error must not deny its arrival. */
+    default boolean mayBeResent() {
+        return false;
+    }
+
     /** Returns the position of the stanza in the replicated log, or {@link LogPosition#NONE}. */
     LogPosition logPosition();
 

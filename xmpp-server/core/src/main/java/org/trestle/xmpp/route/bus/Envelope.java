@@ -30,6 +30,7 @@ public record Envelope(
         int hops,
         String session,
         int sequenceNumber,
+        boolean mayBeResent,
         @Nullable Runnable receipt)
         implements StanzaOrigin {
     /** A stanza with more hops than this is not forwarded again. */
@@ -39,7 +40,7 @@ public record Envelope(
     public static final long QUEUE_RESERVE_BYTES = 1 << 20;
 
     public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber) {
-        this(stanza, source, hops, session, sequenceNumber, null);
+        this(stanza, source, hops, session, sequenceNumber, false, null);
     }
 
     public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops) {
@@ -51,7 +52,13 @@ public record Envelope(
         if (stanza instanceof Presence || !(source instanceof Endpoint endpoint) || endpoint.sequenceNumber() == 0) {
             return new Envelope(stanza, source, 0);
         }
-        return new Envelope(stanza, source, 0, endpoint.sequenceId(), endpoint.sequenceNumber());
+        return numbered(stanza, endpoint);
+    }
+
+    /** Wraps a stanza with the sequence number of the one that an endpoint is handling. */
+    public static Envelope numbered(Stanza stanza, Endpoint sender) {
+        return new Envelope(
+                stanza, sender, 0, sender.sequenceId(), sender.sequenceNumber(), sender.mayBeResending(), null);
     }
 
     /**
@@ -91,7 +98,7 @@ public record Envelope(
     }
 
     public Envelope withReceipt(Runnable confirmation) {
-        return new Envelope(stanza, source, hops, session, sequenceNumber, confirmation);
+        return new Envelope(stanza, source, hops, session, sequenceNumber, mayBeResent, confirmation);
     }
 
     /** Returns the {@code to} address, which every routed stanza has. */
@@ -109,12 +116,12 @@ public record Envelope(
 
     /** Returns this stanza with its hop count incremented. */
     public Envelope nextHop() {
-        return new Envelope(stanza, source, hops + 1, session, sequenceNumber);
+        return new Envelope(stanza, source, hops + 1, session, sequenceNumber, mayBeResent, null);
     }
 
     /** Returns an envelope for {@code other} with the same routing metadata as this one. */
     public Envelope with(Stanza other) {
-        return new Envelope(other, source, hops, session, sequenceNumber);
+        return new Envelope(other, source, hops, session, sequenceNumber, mayBeResent, null);
     }
 
     /**

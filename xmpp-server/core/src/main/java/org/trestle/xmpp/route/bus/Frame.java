@@ -27,7 +27,8 @@ public sealed interface Frame {
             String session,
             int number,
             Stanza stanza,
-            @Nullable Priority sender)
+            @Nullable Priority sender,
+            boolean mayBeResent)
             implements Frame {
         public RoutedStanza(
                 RecipientSelectionMode recipient,
@@ -36,7 +37,7 @@ public sealed interface Frame {
                 String session,
                 int number,
                 Stanza stanza) {
-            this(recipient, hops, endpoint, session, number, stanza, null);
+            this(recipient, hops, endpoint, session, number, stanza, null, false);
         }
     }
 

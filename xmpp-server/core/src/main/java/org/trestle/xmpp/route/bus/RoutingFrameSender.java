@@ -88,7 +88,8 @@ public final class RoutingFrameSender {
                 session,
                 envelope.sequenceNumber(),
                 envelope.stanza(),
-                envelope.source() == null ? null : envelope.priority());
+                envelope.source() == null ? null : envelope.priority(),
+                envelope.mayBeResent());
     }
 
     private boolean sent(NodeId node, Envelope envelope, NodeBus.SendResult result) {

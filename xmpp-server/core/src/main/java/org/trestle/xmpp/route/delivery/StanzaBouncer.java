@@ -17,7 +17,6 @@ import org.trestle.xmpp.route.bus.StanzaDropReason;
 
 /** Returns undeliverable stanzas to their senders as errors, where an error is allowed (RFC 6120 8.3.1, RFC 6121 8). */
 public final class StanzaBouncer {
-    private static final String UNKNOWN_OUTCOME = "this stanza may or may not have been delivered";
 
     public static final StanzaError SERVICE_UNAVAILABLE = StanzaError.of(Condition.SERVICE_UNAVAILABLE);
     public static final StanzaError NODE_UNREACHABLE = StanzaError.of(
@@ -39,11 +38,12 @@ public final class StanzaBouncer {
             Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this stanza was in flight; try again");
 
     static final StanzaError TOO_LATE = StanzaError.of(
-            Condition.RECIPIENT_UNAVAILABLE,
-            "too many later stanzas have arrived to recognize a duplicate; " + UNKNOWN_OUTCOME);
+                    Condition.RECIPIENT_UNAVAILABLE, "too many later stanzas have arrived to recognize a duplicate")
+            .withUnknownOutcome();
     static final StanzaError ONLY_ARCHIVED = StanzaError.of(
-            Condition.RESOURCE_CONSTRAINT,
-            "the message is in the recipient's archive, but too many were in flight; " + UNKNOWN_OUTCOME);
+                    Condition.RESOURCE_CONSTRAINT,
+                    "the message is in the recipient's archive, but too many were in flight")
+            .withUnknownOutcome();
     static final StanzaError OVERTAKEN = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
             "the recipient moved while this stanza was in flight and has already received later "
@@ -89,17 +89,11 @@ public final class StanzaBouncer {
         return new Envelope(Message.of(Message.Type.ERROR, server, Jid.of(component), error), null, 0);
     }
 
-    /** An error for a stanza that is routed again after a failure must not claim that the stanza had no effect. */
+    /** An error for a stanza that is resent or routed again after a failure must not claim that the stanza had no effect. */
     private static StanzaError qualified(StanzaError error, Envelope envelope) {
-        String text = error.text();
+
         boolean isRoutedAgain = envelope.isRedelivery() || (envelope.source() == null && envelope.hops() > 0);
-        return !isRoutedAgain || (text != null && text.contains("may or may not"))
-                ? error
-                : new StanzaError(
-                        error.type(),
-                        error.condition(),
-                        text == null ? UNKNOWN_OUTCOME : text + "; " + UNKNOWN_OUTCOME,
-                        error.application());
+        return isRoutedAgain || envelope.mayBeResent() ? error.withUnknownOutcome() : error;
     }
 
     /**

@@ -44,8 +44,8 @@ final class FrameTest {
     void thePriorityOfTheSenderIsInBitsThatEarlierReleasesIgnore(int number) {
         Message message = new Message(Message.Type.CHAT, TO, FROM, null, null, Payload.EMPTY);
         for (Priority sender : List.of(Priority.ANONYMOUS, Priority.ACCOUNT, Priority.RESERVED)) {
-            Frame.RoutedStanza sent =
-                    new Frame.RoutedStanza(RecipientSelectionMode.ADDRESS, 0, null, "", number, message, sender);
+            Frame.RoutedStanza sent = new Frame.RoutedStanza(
+                    RecipientSelectionMode.ADDRESS, 0, null, "", number, message, sender, number < 0);
             ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, sent);
             try {
                 assertEquals(sent, FrameCodec.decode(frame.duplicate()));

@@ -110,7 +110,7 @@ final class DomainLink {
             buffer.add(stanza, handled);
             advance();
         } else {
-            services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
+            services.bounce(stanza, OutboundLinkDependencies.NO_ROOM_BEFORE_OWNER);
             LinkFailoverBuffer.complete(handled);
         }
     }

@@ -84,7 +84,7 @@ final class LinkFailoverBuffer {
     void bounceExpired(long now, StanzaError error) {
         long timeout = services.queueTimeoutNanos();
         removeWhile(stanza -> now - stanza.queuedNanos() > timeout, (stanza, handled) -> {
-            services.bounce(stanza, error);
+            services.bounce(stanza, error.withUnknownOutcome());
             complete(handled);
         });
     }

@@ -50,7 +50,7 @@ final class LinkForwarder {
                 ? NodeBus.SendResult.UNREACHABLE
                 : services.cluster.bus().sendOrQueue(to, FederationFrameType.FORWARD.with(stanza));
         if (result == NodeBus.SendResult.UNREACHABLE) {
-            services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
+            services.bounce(stanza, OutboundLinkDependencies.NO_ROOM_BEFORE_OWNER);
             LinkFailoverBuffer.complete(handled);
         } else if (keep) {
             owner = to;
@@ -114,7 +114,7 @@ final class LinkForwarder {
         long timeout = services.queueTimeoutNanos();
         for (QueuedStanza stanza : unconfirmed.removeWhile(each -> now - each.queuedNanos() > timeout)) {
             request = null;
-            services.bounce(stanza, error);
+            services.bounce(stanza, error.withUnknownOutcome());
             LinkFailoverBuffer.complete(deferredAcks.remove(stanza));
         }
         if (request != null) {

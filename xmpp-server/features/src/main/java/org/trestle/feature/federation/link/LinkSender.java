@@ -60,6 +60,9 @@ final class LinkSender {
     private boolean handedOver;
     private boolean hasUnreplicatedRecords;
 
+    /** The number of stanzas at the head of the queue that an earlier stream or owner may have delivered. */
+    private int writtenBefore;
+
     /**
      * @param keptAlive whether the link must be connected even while its queue is empty
      * @param reverseStream supplies a bidirectional stream that the peer has opened to this node
@@ -73,6 +76,7 @@ final class LinkSender {
         this.services = services;
         this.pair = pair;
         this.queue = queue;
+        this.writtenBefore = queue.stanzas().size();
         this.keptAlive = keptAlive;
         this.reverseStream = reverseStream;
         this.replicator = new QueueReplicator(services, pair, queue);
@@ -236,6 +240,7 @@ final class LinkSender {
                 return false;
             }
             replicator.trim(delivered);
+            writtenBefore = Math.max(0, writtenBefore - delivered);
             return true;
         }
 
@@ -249,6 +254,7 @@ final class LinkSender {
         @Override
         public void acknowledged(int stanzas) {
             if (isCurrent() && writer != null) {
+                writtenBefore = Math.max(0, writtenBefore - stanzas);
                 writer.acknowledged(stanzas);
                 if (handingOver && writer.unacknowledged() == 0) {
                     finishHandover();
@@ -303,8 +309,7 @@ final class LinkSender {
                     inDoubt,
                     StanzaError.of(
                             StanzaError.Condition.REMOTE_SERVER_TIMEOUT,
-                            "the server of " + pair.remote()
-                                    + " ended the stream with an error; this stanza may not have been delivered"));
+                            "the server of " + pair.remote() + " ended the stream with an error"));
         }
         if (wasStable) {
             retryDelay = BACKOFF.first();
@@ -317,6 +322,7 @@ final class LinkSender {
     private @Nullable OutboundStream detach() {
         OutboundStream last = session;
         if (writer != null) {
+            writtenBefore = Math.max(Math.min(writtenBefore, queue.stanzas().size()), writer.unacknowledged());
             writer.stop();
         }
         session = null;
@@ -352,7 +358,11 @@ final class LinkSender {
 
     private void bounceOldest(int count, StanzaError error) {
         if (count > 0) {
-            queue.stanzas().all().stream().limit(count).forEach(stanza -> services.bounce(stanza, error));
+            for (QueuedStanza stanza :
+                    queue.stanzas().all().stream().limit(count).toList()) {
+                services.bounce(stanza, writtenBefore > 0 ? error.withUnknownOutcome() : error);
+                writtenBefore = Math.max(0, writtenBefore - 1);
+            }
             progress.bounced(count);
             replicator.trim(count);
             replicator.startStream(null);

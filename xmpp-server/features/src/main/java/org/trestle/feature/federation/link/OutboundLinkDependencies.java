@@ -29,6 +29,9 @@ final class OutboundLinkDependencies {
     static final StanzaError QUEUE_FULL = StanzaError.of(
             StanzaError.Condition.RESOURCE_CONSTRAINT,
             "too much is queued for the recipient's server; try again later");
+    /** Only the owner of a link can tell whether a stanza is the duplicate of one that it has sent. */
+    static final StanzaError NO_ROOM_BEFORE_OWNER = QUEUE_FULL.withUnknownOutcome();
+
     static final StanzaError TOO_LATE = StanzaError.of(
             StanzaError.Condition.RESOURCE_CONSTRAINT,
             "too many later stanzas were sent to recognize a duplicate; this stanza may or may not have been delivered");

@@ -275,14 +275,16 @@ public final class OutboundLinks implements FederationGateway {
         // Choose the sequence number by which duplicates are detected. A stanza that a client has sent keeps the
         // client's number, so that it is recognized if the client resends it after a failover. Any other stanza gets a
         // new number from this node, because a feature can generate several stanzas from one client stanza.
+        // An error keeps the number of the stanza that it refuses.
         String sequenceId = origin.sequenceId();
-        int number = isSendersOwn ? origin.sequenceNumber() : 0;
+        int number = isSendersOwn || StanzaOrigin.isOfRefusal(sequenceId) ? origin.sequenceNumber() : 0;
         CompletableFuture<Void> handled = deferAcknowledgement(source);
         federation.execute(() -> {
             services.budget.release(inTransit, bytes);
             QueuedStanza queued = number == 0
                     ? services.routedSequence.next(stanza, payer, federation.nanos())
                     : new QueuedStanza(stanza, payer, sequenceId, number, 0, federation.nanos());
+            recordRefusal(queued);
             DomainLink link = closed ? null : admit(pair, originatorOf(source, payer));
             if (link == null) {
                 services.bounce(queued, closed ? FederationGateway.notReachable(stanza) : TOO_MANY_LINKS);
@@ -311,6 +313,12 @@ public final class OutboundLinks implements FederationGateway {
         CompletableFuture<Void> handled = new CompletableFuture<>();
         endpoint.deferOnlyAckUntil(handled);
         return handled;
+    }
+
+    private void recordRefusal(QueuedStanza queued) {
+        if (StanzaOrigin.isOfRefusal(queued.sequenceId())) {
+            federation.counts().refusals().add(queued.sequenceId(), queued.number(), queued.stanza());
+        }
     }
 
     private static Principal originatorOf(@Nullable StanzaSource source, Principal otherwise) {
@@ -368,6 +376,9 @@ public final class OutboundLinks implements FederationGateway {
         if (kind == FederationFrameType.FORWARD || kind == FederationFrameType.APPEND) {
             QueuedStanza stanza = QueuedStanza.read(frame, services::payerOf, federation.nanos());
             DomainPair pair = DomainPair.ofOutbound(stanza.stanza());
+            if (StanzaOrigin.isOfRefusal(stanza.sequenceId())) {
+                execute(() -> recordRefusal(stanza));
+            }
             if (kind == FederationFrameType.APPEND) {
                 execute(() -> link(pair).replicateAppend(from, stanza));
             } else if (!senderLost) {

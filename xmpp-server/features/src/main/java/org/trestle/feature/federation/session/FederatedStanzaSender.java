@@ -8,6 +8,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.base.crypto.Hmac;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.FederationGateway;
@@ -21,6 +22,10 @@ import org.trestle.xmpp.stream.XmppStream;
  * its server reconnects, even to another node.
  */
 final class FederatedStanzaSender extends Endpoint {
+    private static final StanzaError REFUSED_BEFORE = StanzaError.of(
+                    StanzaError.Condition.RECIPIENT_UNAVAILABLE, "the first copy was returned")
+            .withUnknownOutcome();
+
     private final Jid address;
     private final InboundStanzaHandler stanzas;
     private final boolean numbered;
@@ -48,6 +53,9 @@ final class FederatedStanzaSender extends Endpoint {
     public void handle(Stanza stanza) {
         if (willResend()) {
             stanzas.abortSuperseded();
+        } else if (mayBeResending() && stanzas.refusals().contains(sequenceId(), sequenceNumber(), stanza)) {
+            // The link drops this error as a duplicate, unless the first one was lost.
+            context().router().refuse(stanza, REFUSED_BEFORE, sequenceId(), sequenceNumber());
         } else {
             context().router().route(stanza, this);
         }
@@ -82,7 +90,7 @@ final class FederatedStanzaSender extends Endpoint {
         return new StreamPosition(
                 numbered && stanzas.isResumable() ? stanzas.duplicateScope() : id(),
                 numbered ? stanzas.sequenceNumber() : 0,
-                stanzas.mayBeResending());
+                numbered ? stanzas.hasResumedRecently() : stanzas.mayBeResending());
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -61,6 +62,7 @@ final class InboundStanzaHandler {
     private static final int STORED_WEIGHT = 3;
 
     private static final int MAX_CACHED_SENDERS = 64;
+    private static final long MAX_RESEND_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
      * The shortest pause that the rate limit imposes. Pausing a connection has a cost, so shorter delays accumulate
@@ -91,6 +93,8 @@ final class InboundStanzaHandler {
      * duplicates.
      */
     private boolean resending;
+
+    private OptionalLong resumedNanos = OptionalLong.empty();
 
     InboundStanzaHandler(S2sSessionDependencies services, ServerConnection connection, DomainPair pair) {
         this.services = services;
@@ -123,6 +127,7 @@ final class InboundStanzaHandler {
         received = count;
         resending = resumed;
         if (resumed) {
+            resumedNanos = OptionalLong.of(services.nanos());
             order.continueFromOtherNode();
         }
     }
@@ -167,6 +172,15 @@ final class InboundStanzaHandler {
 
     boolean mayBeResending() {
         return resending;
+    }
+
+    /** Unlike {@link #mayBeResending}, this also covers a peer that requests acknowledgements while it resends. */
+    boolean hasResumedRecently() {
+        return resumedNanos.isPresent() && services.nanos() - resumedNanos.getAsLong() < MAX_RESEND_NANOS;
+    }
+
+    InboundRefusals refusals() {
+        return services.counts().refusals();
     }
 
     /** Returns the sequencer that all senders of this stream share. */

@@ -11,12 +11,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
 
 /**
  * Keeps the handled counts (XEP-0198 5) of resumable inbound streams from other servers. Each count is replicated to
@@ -25,6 +27,7 @@ import org.trestle.cluster.api.ClusterStatus;
  */
 public final class ReplicatedHandledStanzaCounts {
     private static final String SUBJECT = "federation-count";
+    private static final String REFUSALS_SUBJECT = "federation-refusals";
     private static final int MAX_STREAMS = 20_000;
 
     /**
@@ -45,6 +48,7 @@ public final class ReplicatedHandledStanzaCounts {
     private final Cluster cluster;
     private final EventLoop loop;
     private final Replication replication;
+    private final InboundRefusals refusals = new InboundRefusals();
     private final Map<String, ServerSession> live = new HashMap<>();
     private final Map<String, CompletableFuture<Void>> finalCounts = new HashMap<>();
     private final Map<String, Integer> counts = BoundedMap.lru(MAX_STREAMS);
@@ -65,6 +69,15 @@ public final class ReplicatedHandledStanzaCounts {
                         SUBJECT,
                         request -> CompletableFuture.completedFuture(new String(request, StandardCharsets.UTF_8))
                                 .thenComposeAsync(this::release, loop));
+        cluster.rpc()
+                .register(
+                        REFUSALS_SUBJECT,
+                        request -> CompletableFuture.supplyAsync(
+                                () -> refusals.encode(new String(request, StandardCharsets.UTF_8)), loop));
+    }
+
+    public InboundRefusals refusals() {
+        return refusals;
     }
 
     /** Returns the key of a stream. It includes the peer's domain, so that no other peer can resume the stream. */
@@ -136,18 +149,36 @@ public final class ReplicatedHandledStanzaCounts {
         for (ClusterStatus.Peer peer : cluster.status().servers()) {
             if (peer.up() && !peer.id().equals(cluster.self())) {
                 CompletableFuture<Optional<Integer>> answer = new CompletableFuture<>();
+                AtomicBoolean reached = new AtomicBoolean();
                 loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
                 cluster.rpc()
                         .call(peer.id(), SUBJECT, key.getBytes(StandardCharsets.UTF_8))
-                        .whenComplete((reply, failure) ->
-                                answer.complete(failure == null ? decode(reply) : Optional.empty()));
+                        .whenComplete((reply, failure) -> {
+                            reached.set(failure == null);
+                            answer.complete(failure == null ? decode(reply) : Optional.empty());
+                        });
                 highest = highest.thenCombine(
-                        answer,
+                        answer.thenCompose(count ->
+                                reached.get() ? fetchRefusals(peer.id(), key).thenApply(done -> count) : answer),
                         (one, other) -> Stream.concat(one.stream(), other.stream())
                                 .reduce(ReplicatedHandledStanzaCounts::higher));
             }
         }
         return highest;
+    }
+
+    /** Learns what a node has refused, after that node has closed the stream's previous connection. */
+    private CompletionStage<Void> fetchRefusals(NodeId node, String key) {
+        if (cluster.level() < Cluster.LEVEL_FENCED_DELIVERY) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> fetched = new CompletableFuture<>();
+        loop.schedule(() -> fetched.complete(null), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        cluster.rpc()
+                .call(node, REFUSALS_SUBJECT, key.getBytes(StandardCharsets.UTF_8))
+                .thenAcceptAsync(reply -> refusals.merge(key, reply), loop)
+                .whenComplete((merged, failure) -> fetched.complete(null));
+        return fetched;
     }
 
     private CompletionStage<byte[]> release(String key) {

@@ -20,12 +20,14 @@ import org.trestle.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.feature.muc.store.RoomLog;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
+import org.trestle.xmpp.session.UserSession;
 
 /**
  * Commits room changes to the {@link RoomLog}, and retries them after conflicts. The sender's {@code SenderStanzaSequencer} holds its next stanza back until a change has finished.
@@ -130,6 +132,7 @@ public final class RoomCommitter {
         private final ConnectedPeer sender;
         private final Decision decision;
         private final boolean isForAll;
+        private final boolean mayBeResent;
         private final Runnable done;
 
         Request(Stanza stanza, ConnectedPeer sender, Decision decision, boolean isForAll, Runnable done) {
@@ -138,6 +141,7 @@ public final class RoomCommitter {
             this.decision = decision;
             this.isForAll = isForAll;
             this.done = done;
+            this.mayBeResent = sender.mayBeResending();
         }
 
         /**
@@ -213,13 +217,11 @@ public final class RoomCommitter {
             if (cause instanceof RuntimeException) {
                 LOG.error("a room change failed: internal error", cause);
             }
-            refuse(
-                    stanza,
-                    sender,
-                    cause instanceof RoomException refused
-                            ? refused
-                            : new RoomException(
-                                    CommitFailureStanzaErrors.error(failure, "the cluster did not answer; try again")));
+            RoomException error = cause instanceof RoomException refused
+                    ? refused
+                    : new RoomException(
+                            CommitFailureStanzaErrors.error(failure, "the cluster did not answer; try again"));
+            refuse(stanza, sender, qualified(error, mayBeResent));
             decided.complete(null);
             completed.complete(null);
         }
@@ -268,7 +270,7 @@ public final class RoomCommitter {
         try {
             written = write(sender, decision, change -> commit(change, sender, largeRoom));
         } catch (RoomException refused) {
-            refuse(stanza, sender, refused);
+            refuse(stanza, sender, qualified(refused, sender.mayBeResending()));
             return NOTHING;
         }
         if (written == null) {
@@ -277,6 +279,7 @@ public final class RoomCommitter {
 
         String sequenceId = sender.sequenceId();
         int number = sender.sequenceNumber();
+        boolean mayBeResent = sender.mayBeResending();
         written.whenComplete((outcome, failed) -> {
             if (failed != null) {
                 RoomException error = failed instanceof RoomException refused
@@ -285,12 +288,29 @@ public final class RoomCommitter {
                                 CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
                 sender.onLoop(() -> {
                     if (!sender.willResend()) {
-                        router.refuse(stanza, error.error(), sequenceId, number);
+                        router.refuse(stanza, qualified(error, mayBeResent).error(), sequenceId, number);
                     }
                 });
             }
         });
         return written;
+    }
+
+    private static RoomException qualified(RoomException refused, boolean mayBeResent) {
+        return mayBeResent ? new RoomException(refused.error().withUnknownOutcome()) : refused;
+    }
+
+    /** Refuses the stanza that is being handled. A client's error has its number, so that a resent copy has no effect. */
+    public void refuseCurrent(Stanza stanza, ConnectedPeer sender, RoomException refused) {
+        RoomException error = qualified(refused, sender.mayBeResending());
+        if (sender instanceof UserSession
+                && sender.isResumable()
+                && !sender.willResend()
+                && !(stanza instanceof Presence)) {
+            router.refuse(stanza, error.error(), sender.sequenceId(), sender.sequenceNumber());
+        } else {
+            refuse(stanza, sender, error);
+        }
     }
 
     public void refuse(Stanza stanza, ConnectedPeer sender, RoomException refused) {

@@ -261,7 +261,7 @@ final class RoomIqHandler {
         return error == null || error.attribute("by") == null ? iq : conditionOnly(iq);
     }
 
-    /** Reduces an error to its type and condition, because its text may name the occupant's account or server. */
+    /** Reduces an error to its type, its condition and an unknown outcome, because its text may name the occupant's account or server. */
     private static Iq conditionOnly(Iq iq) {
         Element error = iq.isError() ? iq.child("error", Namespaces.CLIENT) : null;
         if (error == null) {
@@ -273,6 +273,12 @@ final class RoomIqHandler {
                 bare.child(Element.of(condition.elementName(), Namespaces.STANZA_ERRORS)
                         .build());
             }
+        }
+        Element text = error.child("text", Namespaces.STANZA_ERRORS);
+        if (text != null && StanzaError.reportsUnknownOutcome(text.text())) {
+            bare.child(Element.of("text", Namespaces.STANZA_ERRORS)
+                    .text(StanzaError.UNKNOWN_OUTCOME)
+                    .build());
         }
         return new Iq(iq.type(), iq.to(), iq.from(), iq.id(), iq.lang(), Payload.of(bare.build()));
     }

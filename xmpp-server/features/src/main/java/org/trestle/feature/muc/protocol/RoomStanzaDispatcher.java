@@ -41,6 +41,7 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
@@ -216,7 +217,7 @@ public final class RoomStanzaDispatcher {
                 queries.handle((Iq) stanza, to, sender);
             }
         } catch (RoomException refused) {
-            committer.refuse(stanza, sender, refused);
+            committer.refuseCurrent(stanza, sender, refused);
         }
     }
 
@@ -418,7 +419,9 @@ public final class RoomStanzaDispatcher {
     private Commit groupchat(Message message, BareJid room, ConnectedPeer sender) {
         // After a session has been resumed on this node, a resent message may already have been committed through the
         // previous node.
-        boolean mayBeDuplicate = sender.mayBeResending() || hasMigrated(sender);
+        boolean mayBeDuplicate = hasMigrated(sender)
+                || isConnector(sender)
+                || (FederationGateway.isRemoteSession(sender.id()) && sender.mayBeResending());
         // Read the sequence number now, because it is available only while this stanza is being routed.
         int number = sender.sequenceNumber();
         if (sender instanceof UserSession session && session.wasCommitted(number)) {
