@@ -32,8 +32,8 @@ final class SuggestedCommandsExistTest {
     private static final String COMMAND = "((?:trestle |(?:" + String.join("|", FAMILIES) + ") )";
 
     /** The commands that the launcher runs without a node. */
-    private static final Pattern LAUNCHER =
-            Pattern.compile("trestle (run|doctor|prepare|help|edge init|edge run|turn --config|…)( .*)?");
+    private static final Pattern LAUNCHER = Pattern.compile(
+            "trestle (run|doctor|prepare|help|data set-aside|edge init|edge run|turn --config|…)( .*)?");
 
     /** Returns why the command line cannot be run, or null if it can. An ellipsis stands for a computed part. */
     private static @Nullable String problem(String line) {
