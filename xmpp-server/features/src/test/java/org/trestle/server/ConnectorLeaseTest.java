@@ -79,6 +79,18 @@ final class ConnectorLeaseTest {
         assertRefused(StreamError.Condition.CONFLICT, instance("restored", true));
     }
 
+    /** The command "switch" would take a difference for the failure of the successor. */
+    @Test
+    void theResultOfASwitchHasTheStoredHistory() throws Exception {
+        instance("active", false).attach(node, SECRET);
+        assertWaits(instance("standby", false));
+        cluster.timers.advance(Duration.ofNanos(1));
+        ConnectorLeases leases = new ConnectorLeases(node, cluster.timers);
+        assertEquals(
+                TestCluster.await(leases.switchTo(BRIDGE, "standby")).history(),
+                leases.of(BRIDGE).history());
+    }
+
     @Test
     void standbysAreLimited() throws Exception {
         instance("active", false).attach(node, SECRET);

@@ -4,6 +4,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -64,7 +65,11 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
     /** An instance that keeps asking a node for the lease. */
     public record Standby(Instance instance, NodeId node) {}
 
-    public record Ending(Instance instance, String session, Instant time, Cause cause) {}
+    public record Ending(Instance instance, String session, Instant time, Cause cause) {
+        public Ending {
+            time = time.truncatedTo(ChronoUnit.MILLIS); // An ending must equal its stored form.
+        }
+    }
 
     /** Why a holder has lost the lease. Rows store these names. */
     public enum Cause {
