@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -25,6 +26,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.handover.AdmissionRequestStore;
 import org.trestle.xmpp.handover.Handover;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
@@ -162,6 +164,22 @@ final class BridgeHandoverTest {
         announce(alice, bob);
         pass(1);
         assertEquals(List.of("bob available", "bob groupchat"), sorted(atBridge()));
+    }
+
+    @Test
+    void theStanzasAlsoWaitForAProgramThatStartsSlowly() throws Exception {
+        ConnectorLeases leases = new ConnectorLeases(cluster.node(0), cluster.timers);
+        admit(bob);
+        takeOver("second");
+        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.STARTING));
+        bob.message(Message.Type.GROUPCHAT, "call@" + BRIDGE, "hello");
+        pass(8);
+        List<Stanza> first = atBridge();
+        assertEquals(List.of("alice available", "server set", "server set"), sorted(first));
+        bridge.send(admissionIn(first).result());
+        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.WORKING));
+        pass(1);
+        assertEquals(List.of("bob available"), sorted(atBridge()));
     }
 
     @Test

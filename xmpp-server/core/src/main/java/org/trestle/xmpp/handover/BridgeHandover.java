@@ -153,13 +153,15 @@ public final class BridgeHandover implements AutoCloseable {
             return "participants of " + domain;
         }
 
+        /** The time of the program's start does not count, and the admissions that have timed out during it are repeated at once. */
         @Override
         public @Nullable String successor() {
             connection = instances.connection(domain);
-            if (connection != null && connectedNanos == null) {
+            boolean isStarting = instances.isStarting(domain);
+            if (connection != null && (connectedNanos == null || isStarting)) {
                 connectedNanos = timers.nanos();
             }
-            return connection == null ? null : BridgeInstances.of(connection);
+            return connection == null ? null : BridgeInstances.of(connection) + (isStarting ? " starting" : "");
         }
 
         /** If the successor has ended too, its own handover includes these participants. */

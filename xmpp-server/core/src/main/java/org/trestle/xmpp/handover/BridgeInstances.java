@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -71,6 +72,12 @@ public final class BridgeInstances {
     String holder(String domain) {
         Lease.Holder holder = leases.of(domain).holder();
         return holder == null ? NONE : idOf(holder.session());
+    }
+
+    /** Returns whether the holder's connector withholds all stanzas until its program has proved that it works. */
+    boolean isStarting(String domain) {
+        Lease.Holder holder = leases.of(domain).holder();
+        return holder != null && holder.program() == ProgramState.STARTING;
     }
 
     /** Returns the connection that receives the bridge's stanzas, or null unless it is one of the holder. */
