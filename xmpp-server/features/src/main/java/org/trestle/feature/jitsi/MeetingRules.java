@@ -37,6 +37,7 @@ final class MeetingRules implements RoomRules {
     static final String CREATED_TABLE = Rooms.TABLE_PREFIX + "begun";
 
     private static final String DISPLAY_NAME = "http://jitsi.org/protocol/display-name";
+    private static final String HEALTH_CHECK_PREFIX = "__jicofo-health-check";
     private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9_]+");
 
     private final JitsiInstallation installation;
@@ -84,6 +85,11 @@ final class MeetingRules implements RoomRules {
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
         if (nick.equals(JitsiProtocolConstants.FOCUS_NICK) && !installation.isFocus(user)) {
             return StanzaError.of(Condition.CONFLICT, "this nickname is reserved for the focus");
+        }
+        if (room.local().startsWith(HEALTH_CHECK_PREFIX) && !installation.isFocus(user)) {
+            return StanzaError.of(
+                    Condition.SERVICE_UNAVAILABLE,
+                    "this name is reserved for the health checks of the focus; choose another");
         }
         if (!installation.isServiceAccount(user) && !NICK.matcher(nick).matches()) {
             return StanzaError.of(

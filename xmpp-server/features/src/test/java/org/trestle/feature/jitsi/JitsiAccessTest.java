@@ -191,6 +191,13 @@ final class JitsiAccessTest {
     }
 
     @Test
+    void onlyTheFocusJoinsTheRoomOfItsHealthCheck() throws Exception {
+        String name = "__jicofo-health-check-1";
+        meet.meet(name);
+        assertRefused(Condition.SERVICE_UNAVAILABLE, join(meet.participant(1, name), room(name)));
+    }
+
+    @Test
     void anAnonymousUserIsDiscoveredAsAnonymous() throws Exception {
         Peer guest = meet.participant(1, "board");
         assertHas(

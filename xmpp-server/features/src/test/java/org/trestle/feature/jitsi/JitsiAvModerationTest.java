@@ -74,6 +74,21 @@ final class JitsiAvModerationTest {
     }
 
     @Test
+    void anApprovalEndsWhenItsParticipantLeaves() throws Exception {
+        sendToService(alice, SERVICE, moderation("enable", "true", "audio"));
+        assertEquals(true, json(bob, SERVICE).get("enabled"));
+        meet.cluster.settleAll();
+        sendToService(alice, SERVICE, moderation("jidToWhitelist", at(bob), "audio"));
+        assertEquals(true, json(bob, SERVICE).get("approved"));
+        bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(at(bob))));
+        Conference.present(meet.focus, at(bob));
+        meet.cluster.settleAll();
+        meet.cluster.timers.advance(Duration.ofMillis(1));
+        assertEquals(
+                Map.of("audio", List.of(at(alice))), json(meet.focus, SERVICE).get("whitelists"));
+    }
+
+    @Test
     void approvalListSurvivesANodeFailure() throws Exception {
         sendToService(alice, SERVICE, moderation("enable", "true", "audio"));
         for (Peer each : List.of(bob, carol, meet.focus)) {

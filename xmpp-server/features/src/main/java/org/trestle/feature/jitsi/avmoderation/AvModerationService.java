@@ -72,6 +72,17 @@ public final class AvModerationService implements JitsiService {
                     approve(room, participant);
                 }
             }
+
+            /** Runs on every node, because that of the participant may have failed. */
+            @Override
+            public void onLeft(BareJid room, Occupant participant, boolean isHere) {
+                Map<String, @Nullable Object> now = data().get(room);
+                if (MediaModeration.MEDIA.stream()
+                        .anyMatch(media ->
+                                MediaModeration.of(now, media).whitelist().contains(room + "/" + participant.nick()))) {
+                    all.timers().after(Duration.ZERO, () -> endApprovals(room, participant.nick()));
+                }
+            }
         });
     }
 
@@ -133,6 +144,19 @@ public final class AvModerationService implements JitsiService {
                 meetings().timers().after(Duration.ZERO, () -> setApproval(room, media, occupant, true));
             }
         }
+    }
+
+    /** Ends the approvals of a participant who has left, because anybody could take its nickname. */
+    private void endApprovals(BareJid room, String nick) {
+        data().change(room, now -> {
+            Occupant next = meetings().rooms().occupantNamed(room, nick);
+            for (String media : MediaModeration.MEDIA) {
+                MediaModeration before = MediaModeration.of(now, media);
+                if (before.enabled() && (next == null || !isModerator(next))) {
+                    before.without(room + "/" + nick).put(now, media);
+                }
+            }
+        });
     }
 
     @Override
