@@ -340,15 +340,14 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     /**
-     * Returns the URL query parameters that a session has after it resumes on a new stream. A session that has a token
-     * keeps its own parameters. A session without a token takes those of the stream if the stream has a token, or if
-     * the session has no room name. A session can lack its token because its replica came from a node of an earlier
-     * release.
+     * Returns the URL query parameters that a session has after it resumes on a new stream. A stream has a token only if its login has
+     * verified it, and that token replaces the session's. A session with neither a token nor a room name also takes the stream's
+     * parameters.
      */
     public static ConferenceUrlParameters resumedQuery(
             ConferenceUrlParameters ofSession, ConferenceUrlParameters ofStream) {
-        boolean adopt = ofSession.token().isEmpty()
-                && (!ofStream.token().isEmpty() || ofSession.room().isEmpty());
+        boolean adopt = !ofStream.token().isEmpty()
+                || (ofSession.token().isEmpty() && ofSession.room().isEmpty());
         return adopt ? ofStream : ofSession;
     }
 

@@ -147,6 +147,11 @@ public final class Rooms {
         return store.at(room).occupantOf(session);
     }
 
+    /** Returns what the room's rules would add to a user's next presence. Only the node of the user's session knows that. */
+    public Payload additionsToPresence(BareJid room, Jid user) {
+        return Payload.of(store.rules(room.domain()).presence(room, user, new byte[0]));
+    }
+
     /** Returns the rooms that the session is in. */
     public List<BareJid> roomsOf(String session) {
         return store.roomsOf(session).stream().map(LiveRoom::address).toList();

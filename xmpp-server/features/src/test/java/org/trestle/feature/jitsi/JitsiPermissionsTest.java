@@ -1,6 +1,7 @@
 package org.trestle.feature.jitsi;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.Conference.enter;
 import static org.trestle.server.Conference.nick;
@@ -15,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.cluster.api.Change;
+import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.jitsi.token.Tokens;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -24,7 +29,9 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Conference;
 import org.trestle.server.Peer;
+import org.trestle.server.TestCluster;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Tests the permissions to record and dial out. Alice is a moderator; bob is not. */
 final class JitsiPermissionsTest {
@@ -37,7 +44,7 @@ final class JitsiPermissionsTest {
 
     @BeforeEach
     void start() throws Exception {
-        meet = new Conference(3);
+        meet = new Conference(new TestCluster(3).withReplication());
         alice = meet.participant(1, "standup");
         bob = meet.participant(2, "standup");
         meet.meet("standup", alice, bob);
@@ -110,6 +117,43 @@ final class JitsiPermissionsTest {
                         + "'><p name='recording' val='true'/></permissions>"));
         assertEquals(List.of(), permitted(bob, bob));
         isRefused(bob, recorder("start", "file"));
+    }
+
+    /** The session is on node 1. A token for another meeting must not lift the restrictions of this one. */
+    @ParameterizedTest
+    @CsvSource({"1, standup, true", "2, standup, true", "2, other, false"})
+    void aRefreshedTokenForTheMeetingAppliesAtOnce(int node, String room, boolean applies) throws Exception {
+        TestCluster.await(meet.cluster
+                .node(0)
+                .tables
+                .commit(TokenSettings.put(
+                                Change.of(),
+                                Conference.DOMAIN,
+                                new TokenSettings("desk", TokenSettings.KeyType.SECRET, "s", true, false))
+                        .build()));
+        Peer carol = withFeature("standup", "recording");
+        String stream = carol.enable(true, 0);
+        until(enter(carol, ROOM, nick(carol)), ROOM + "/" + nick(carol));
+        meet.cluster.settleAll();
+
+        Peer back = withFeature(room, "outbound-call");
+        assertInstanceOf(ResumeResult.Resumed.class, carol.resume(meet.cluster.node(node), back, stream, 0));
+        meet.cluster.settleAll();
+        back.drained();
+        passes(back, applies ? dial("123", ROOM) : recorder("start", "file"));
+        isRefused(back, applies ? recorder("start", "file") : dial("123", ROOM));
+        assertEquals(List.of(applies ? "outbound-call" : "recording"), permitted(sendPresence(back), back));
+    }
+
+    private Peer withFeature(String room, String feature) throws Exception {
+        JwtClaims claims = Tokens.claims(room, 300);
+        claims.setClaim("context", Map.of("features", Map.of(feature, true)));
+        return Peer.bind(
+                meet.cluster.node(1),
+                meet.cluster.loop(),
+                BareJid.of(UUID.randomUUID() + "@" + Conference.DOMAIN),
+                null,
+                new ConferenceUrlParameters("standup", "", Tokens.of(claims, "s"), ""));
     }
 
     @Test

@@ -112,7 +112,8 @@ public final class FileSharingService implements JitsiService {
         Element element = request.element();
         String action = element.is(TYPE, JitsiProtocolConstants.NAMESPACE) ? element.attribute("type") : null;
         String id = element.attribute(ID);
-        StanzaError error = PermissionsService.check(request.sender(), PermissionsService.FILES);
+        StanzaError error = PermissionsService.check(
+                Objects.requireNonNull(meetings).rooms(), request.room(), request.sender(), PermissionsService.FILES);
         if (error != null) {
             request.refuse(error);
         } else if ("add".equals(action)) {

@@ -129,7 +129,7 @@ public final class FileTokenIssuer implements IqHandler {
         String tenant = installation.equals(meetings.installations().ofMeetings(room.domain()))
                 ? installation.tenant(room.domain())
                 : "";
-        Map<String, @Nullable Object> context = context(installation, participant);
+        Map<String, @Nullable Object> context = context(installation, room, participant);
         Map<String, @Nullable Object> claims = Json.of(
                 "iss", key.issuer(),
                 "aud", AUDIENCE,
@@ -160,7 +160,7 @@ public final class FileTokenIssuer implements IqHandler {
                 .build();
     }
 
-    private Map<String, @Nullable Object> context(JitsiInstallation installation, Occupant participant) {
+    private Map<String, @Nullable Object> context(JitsiInstallation installation, BareJid room, Occupant participant) {
         Map<?, ?> login = meetings.access().tokenContext(installation.domain(), participant.jid());
         Object user = login.get("user") instanceof Map<?, ?> named
                 ? named
@@ -171,7 +171,8 @@ public final class FileTokenIssuer implements IqHandler {
                         JitsiProtocolConstants.displayName(participant),
                         "nick",
                         participant.nick());
-        boolean mayUpload = PermissionsService.check(participant, PermissionsService.FILES) == null;
+        boolean mayUpload =
+                PermissionsService.check(meetings.rooms(), room, participant, PermissionsService.FILES) == null;
         Map<String, @Nullable Object> context =
                 Json.of("user", user, "features", Json.of(PermissionsService.FILES, mayUpload));
         if (login.get("group") instanceof String group) {

@@ -103,12 +103,18 @@ public final class RoomMetadataService implements JitsiService {
     }
 
     /** The focus starts to transcribe when it sees this key. Replies with an error if the sender may not set it. */
-    private static boolean mayTranscribe(ParticipantServiceRequest request, String key, @Nullable Object value) {
+    private boolean mayTranscribe(ParticipantServiceRequest request, String key, @Nullable Object value) {
         boolean starts = key.equals("recording")
                 && value instanceof Map<?, ?> recording
                 && recording.get("isTranscribingEnabled") != null
                 && !Boolean.FALSE.equals(recording.get("isTranscribingEnabled"));
-        StanzaError error = starts ? PermissionsService.check(request.sender(), PermissionsService.SUBTITLES) : null;
+        StanzaError error = starts
+                ? PermissionsService.check(
+                        Objects.requireNonNull(meetings).rooms(),
+                        request.room(),
+                        request.sender(),
+                        PermissionsService.SUBTITLES)
+                : null;
         if (error != null) {
             request.refuse(error);
         }

@@ -35,6 +35,9 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
         try {
             JwtClaims claims = READER.processToClaims(token);
             Object context = claims.getClaimValue("context");
+            if (context == null && claims.getClaimValue("user_id") instanceof String id) {
+                context = Map.of("user", Map.of("id", id));
+            }
             return new TokenClaims(
                     String.valueOf(claims.getClaimValue(ROOM)),
                     String.valueOf(claims.getClaimValue("sub")),
@@ -45,7 +48,19 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
     }
 
     boolean allowsRoom(String name) {
-        return room.equals(ANY) || canonical(room).equals(canonical(name));
+        if (room.equals(ANY) || canonical(room).equals(canonical(name))) {
+            return true;
+        }
+        RoomPattern pattern = isRoomPattern() ? RoomPattern.parse(room) : null;
+        return pattern != null && pattern.matches(canonical(name));
+    }
+
+    private boolean isRoomPattern() {
+        return context.get(ROOM) instanceof Map<?, ?> options && "true".equals(String.valueOf(options.get("regex")));
+    }
+
+    boolean hasUnsupportedPattern() {
+        return isRoomPattern() && !room.equals(ANY) && RoomPattern.parse(room) == null;
     }
 
     /**

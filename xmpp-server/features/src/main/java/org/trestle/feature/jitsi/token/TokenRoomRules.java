@@ -60,7 +60,11 @@ public record TokenRoomRules(
         }
         return meeting != null && claims.allowsRoom(meeting.room().local())
                 ? null
-                : StanzaError.of(Condition.NOT_ALLOWED, "your token is for another meeting");
+                : StanzaError.of(
+                        Condition.NOT_ALLOWED,
+                        claims.hasUnsupportedPattern()
+                                ? "the room pattern of your token is not supported; it may have " + RoomPattern.SYNTAX
+                                : "your token is for another meeting");
     }
 
     private @Nullable TokenClaims claimsFor(BareJid room, Jid user) {
