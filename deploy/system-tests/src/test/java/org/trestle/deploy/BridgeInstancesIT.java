@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Runs instances of a slixmpp component and of a Smack focus behind two connectors, while their hosts and nodes fail. All timeouts
- * are the defaults. A stopped connector stands for a host that has died and may return.
+ * Runs instances of a slixmpp component and of a Smack focus behind two connectors, while their hosts and nodes fail. The timeouts
+ * of the lease are the defaults. A stopped connector stands for a host that has died and may return.
  */
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -83,6 +83,7 @@ final class BridgeInstancesIT {
     private ConnectorProcess startConnector(String name) throws IOException {
         ConnectorProcess connector =
                 closing.add(new ConnectorProcess(cluster.node(1), name, BRIDGES.toArray(String[]::new)));
+        connector.configure("give-up-after = 10 m"); // The component never connects again, as a standby otherwise must.
         connector.start();
         return connector;
     }

@@ -22,7 +22,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +29,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.ProgramMonitor;
 import org.trestle.bridge.link.StreamFailure;
+import org.trestle.net.WriteFailures;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -73,8 +73,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private boolean waiting;
     private boolean parsing;
     private boolean ended;
-    private boolean hasInputEnded;
-    private boolean hasOutputFailed;
+
     private boolean withholdsStanzas;
 
     LocalStream(String contentNamespace) {
@@ -122,6 +121,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     @Override
     public final void channelActive(ChannelHandlerContext context) {
         channel = context.channel();
+        WriteFailures.keepReading(channel);
         loginTimeout = context.executor()
                 .schedule(
                         () -> end("connection-timeout", "no login within " + LOGIN_TIMEOUT.toSeconds() + " s"),
@@ -205,7 +205,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     }
 
     private boolean isProgramGone() {
-        return hasInputEnded || hasOutputFailed;
+        return !channel().isActive() || WriteFailures.isOnlyReading(channel());
     }
 
     /** Handles no input until {@link #proceed}, because an answer of the cluster is pending. */
@@ -296,7 +296,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     @Override
     public final void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelOutputShutdownEvent) {
-            hasOutputFailed = true;
+
             channelWritabilityChanged(context);
         }
     }
@@ -421,7 +421,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     @Override
     public final void channelInactive(ChannelHandlerContext context) {
-        hasInputEnded = true;
+
         forwardRemainingInput();
         if (!ended) {
             finishLink(!mayReconnect());
@@ -430,13 +430,10 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     @Override
     public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (cause instanceof IOException && !(cause instanceof SSLException)) {
-            // After a failed write, the input is still read to its end. A failed read closes the channel.
-            log.debug(
-                    "the local connection from {} has failed: {}",
-                    channel().remoteAddress(),
-                    FailureCauses.describe(cause));
-        } else if (cause instanceof SSLException || cause instanceof DecoderException) {
+        if (WriteFailures.isExpected(channel(), cause)) {
+            return;
+        }
+        if (cause instanceof IOException || cause instanceof DecoderException) {
             log.info("lost the local connection from {}: {}", channel().remoteAddress(), FailureCauses.describe(cause));
             context.close();
         } else {
