@@ -40,6 +40,8 @@ final class InstanceScenario {
         HOST_FAILURE,
         /** The active instance shares its machine with a node. */
         MACHINE_FAILURE,
+        /** That machine loses its network, and returns with the stanzas that its node could not pass on. */
+        MACHINE_PARTITION,
         /** Both hosts lose the cluster, and the standby returns first. */
         COMMON_OUTAGE,
         PROGRAM_HANG,
@@ -102,7 +104,33 @@ final class InstanceScenario {
             world.trace(() -> "the episode " + episode + " begins");
             run(episode, awaitActive());
             awaitActive();
+            awaitAnswers();
         }
+    }
+
+    private void awaitAnswers() {
+        long now = world.nanos();
+        if (!world.timers()
+                .advanceUntil(() -> workload.unanswered(now).isEmpty(), Duration.ofMillis(RECOVERY_MILLIS))) {
+            world.fail("AnsweredRequestRule: neither an answer nor an error for " + workload.unanswered(now));
+        }
+    }
+
+    private void partitionMachine(ConnectorHost active, ConnectorHost standby) {
+        SimNode shared = active.sendingNode(cluster.nodes());
+        List<SimNode> others =
+                cluster.nodes().stream().filter(each -> each != shared).toList();
+        List<Runnable> repairs = new ArrayList<>();
+        for (SimNode other : others) {
+            repairs.add(cluster.fabric().block(shared.id(), other.id()));
+            repairs.add(cluster.fabric().block(other.id(), shared.id()));
+        }
+        active.cutOffFrom(others);
+        standby.cutOffFrom(List.of(shared));
+        await("the standby takes over", TAKEOVER_MILLIS, () -> standby.term() != null);
+        world.timers().advance(world.between(0, 15_000));
+        repairs.forEach(Runnable::run);
+        workload.instances().forEach(host -> host.cutOffFrom(List.of()));
     }
 
     private void run(Episode episode, ConnectorHost active) {
@@ -136,6 +164,7 @@ final class InstanceScenario {
                 repair.run();
                 node.restart();
             }
+            case MACHINE_PARTITION -> partitionMachine(active, standby);
             case COMMON_OUTAGE -> interruptBoth(active, standby);
             case PROGRAM_HANG -> {
                 active.hang(true);

@@ -8,6 +8,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.deploy.simulation.loader.Defect;
 
 /** Runs fixed seeds of the {@link InstanceScenario}, and checks that it can fail. */
@@ -32,10 +34,11 @@ class InstanceSimulationTest {
         }
     }
 
-    @Test
-    void withoutTheLeaseBothAreActive() {
+    @ParameterizedTest
+    @EnumSource(names = {"NO_LEASE", "NO_LEASE_FENCE", "NO_LEASE_ERRORS"})
+    void aPlantedBugIsFound(Defect defect) {
         assertTrue(LongStream.rangeClosed(1, SEEDS)
-                .anyMatch(seed -> simulator.run(seed, Defect.NO_LEASE.name(), null).problems().stream()
-                        .anyMatch(Defect.NO_LEASE::causes)));
+                .anyMatch(seed -> simulator.run(seed, defect.name(), null).problems().stream()
+                        .anyMatch(defect::causes)));
     }
 }

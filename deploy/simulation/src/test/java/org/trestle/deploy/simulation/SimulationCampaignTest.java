@@ -73,7 +73,9 @@ class SimulationCampaignTest {
                 "NO_EARLY_RETURN_OF_FRAMES",
                 "NO_REBIND_GUARD",
                 "NO_LINK_FILTER",
-                "NO_LEASE"
+                "NO_LEASE",
+                "NO_LEASE_FENCE",
+                "NO_LEASE_ERRORS"
             })
     void anInjectedDefectIsFound(Defect defect) {
         boolean isFound = LongStream.iterate(1, seed -> seed + 1)

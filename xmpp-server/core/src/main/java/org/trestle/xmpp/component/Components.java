@@ -18,7 +18,6 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.DomainJid;
@@ -189,14 +188,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                 .anyMatch(each -> ConnectorSessions.isConnector(each)
                         && !ConnectorSessions.sessionOf(domain, each.connection())
                                 .equals(claim.session()));
-        // Every node must have withdrawn the former instance's presence before that of the new one arrives.
-        return leases.claim(claim, isOccupied)
-                .thenCompose(verdict -> verdict == ConnectorLeases.Verdict.GRANTED
-                                && !claim.request().isRenewal()
-                        ? cluster.tables()
-                                .awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS)
-                                .thenApply(applied -> verdict)
-                        : CompletableFuture.completedFuture(verdict));
+        return leases.claim(claim, isOccupied);
     }
 
     /** Returns whether another instance's lease keeps a connector out, even one that does not know leases. */

@@ -98,7 +98,10 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         String address = ConnectorLeases.addressOf(binding);
         if (leases.of(address).isHeldBy(binding.session())) {
-            timers.after(Duration.ZERO, () -> leases.release(address, binding.session()));
+            Lease.Cause ending = cause == ClusterSessionDirectory.Cause.CLOSED && !binding.waiting()
+                    ? Lease.Cause.CLOSED
+                    : Lease.Cause.UNREACHABLE;
+            timers.after(Duration.ZERO, () -> leases.release(address, binding.session(), ending));
         }
     }
 

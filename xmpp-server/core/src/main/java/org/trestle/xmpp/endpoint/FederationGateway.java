@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.stanza.Presence;
@@ -36,7 +37,7 @@ public interface FederationGateway {
         public void receive(NodeId from, ByteBuf frame, boolean senderLost) {}
 
         @Override
-        public void returned(ByteBuf frame, Duration age) {}
+        public void returned(ByteBuf frame, Duration age, Predicate<Stanza> isFenced) {}
     };
 
     /** The prefix of the session ID of a user of another server. No other session ID contains a colon. */
@@ -113,6 +114,8 @@ public interface FederationGateway {
     /**
      * Handles a federation frame that this node sent to another node and that the cluster's message bus has returned,
      * because it may not have been delivered. The frame must not be retained.
+     *
+     * @param isFenced tests whether a stanza must be discarded because its sender has been replaced
      */
-    void returned(ByteBuf frame, Duration age);
+    void returned(ByteBuf frame, Duration age, Predicate<Stanza> isFenced);
 }

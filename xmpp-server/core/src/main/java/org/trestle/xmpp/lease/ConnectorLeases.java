@@ -20,6 +20,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.ProgramState;
@@ -59,9 +60,11 @@ public final class ConnectorLeases {
         TOO_MANY_STANDBYS
     }
 
+    private record LastRequest(long nanos, boolean wasIsolated) {}
+
     private final Cluster cluster;
     private final Timers timers;
-    private final Map<String, Map<Lease.Standby, Long>> requestNanos = new ConcurrentHashMap<>();
+    private final Map<String, Map<Lease.Standby, LastRequest>> lastRequests = new ConcurrentHashMap<>();
 
     public ConnectorLeases(Cluster cluster, Timers timers) {
         this.cluster = cluster;
@@ -117,6 +120,15 @@ public final class ConnectorLeases {
         });
     }
 
+    /** Reports the address and the new state of each changed lease, on the thread that applies the log. */
+    public ListenerRegistration onChanged(BiConsumer<String, Lease> listener) {
+        return cluster.tables().watch(TABLE, (before, after) -> {
+            if (after != null) {
+                listener.accept(after.key(), Lease.of(after));
+            }
+        });
+    }
+
     /**
      * Acquires or renews a lease, or records a standby.
      *
@@ -144,11 +156,22 @@ public final class ConnectorLeases {
                     if (!lease.standbys().contains(standby)) {
                         return Verdict.TOO_MANY_STANDBYS;
                     }
-                    requestNanos
+                    lastRequests
                             .computeIfAbsent(claim.address, first -> new ConcurrentHashMap<>())
-                            .put(standby, timers.nanos());
+                            .put(standby, new LastRequest(timers.nanos(), claim.request.wasIsolated()));
                     return Verdict.STANDBY;
-                });
+                })
+                .thenCompose(verdict -> verdict == Verdict.GRANTED && mayHavePredecessor(claim)
+                        ? cluster.tables()
+                                .awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS)
+                                .thenApply(applied -> verdict)
+                        : CompletableFuture.completedFuture(verdict));
+    }
+
+    /** Every node must have fenced a former instance, and withdrawn its presence, before the new one sends. */
+    private boolean mayHavePredecessor(Claim claim) {
+        return !claim.request.isRenewal()
+                && (isComponent(claim.address) || !of(claim.address).history().isEmpty());
     }
 
     private static boolean hasEnded(Lease lease, Claim claim) {
@@ -176,8 +199,9 @@ public final class ConnectorLeases {
             return lease;
         }
         // An outage that has also hit the standby says nothing about the holder, which needs time to return.
-        boolean isWitness = !claim.request.wasIsolated() && isAsking(claim.address, standby);
-        return holder != null && (holder.isUnresponsive() || (holder.isOverdue() && isWitness))
+        LastRequest previous = recentRequest(claim.address, standby);
+        boolean hasStayedInContact = previous != null && !previous.wasIsolated && !claim.request.wasIsolated();
+        return holder != null && (holder.isUnresponsive() || (holder.isOverdue() && hasStayedInContact))
                 ? waiting.vacated(Lease.Cause.UNREACHABLE, timers.now(), name)
                 : waiting;
     }
@@ -215,6 +239,10 @@ public final class ConnectorLeases {
 
     /** Ends a lease if this session holds it. If the commit fails, the lease expires instead. */
     public CompletionStage<Lease> release(String address, String session) {
+        return release(address, session, Lease.Cause.CLOSED);
+    }
+
+    public CompletionStage<Lease> release(String address, String session, Lease.Cause cause) {
         return update(address, lease -> {
             if (!lease.isHeldBy(session)) {
                 return lease;
@@ -224,7 +252,7 @@ public final class ConnectorLeases {
                     && lease.standbys().isEmpty()
                     && lease.history().isEmpty()
                     && !Objects.requireNonNull(lease.holder()).isUnresponsive();
-            return isSingleUse ? Lease.UNUSED : lease.vacated(Lease.Cause.CLOSED, timers.now(), "");
+            return isSingleUse ? Lease.UNUSED : lease.vacated(cause, timers.now(), "");
         });
     }
 
@@ -245,18 +273,22 @@ public final class ConnectorLeases {
 
     /** Returns whether a standby has just asked this node for the lease. */
     public boolean isAsking(String address, Lease.Standby standby) {
-        Long nanos = requestNanos.getOrDefault(address, Map.of()).get(standby);
-        return nanos != null && isRecent(nanos);
+        return recentRequest(address, standby) != null;
     }
 
-    private boolean isRecent(long nanos) {
-        return timers.nanos() - nanos < REPEAT_TIME.toNanos();
+    private @Nullable LastRequest recentRequest(String address, Lease.Standby standby) {
+        LastRequest last = lastRequests.getOrDefault(address, Map.of()).get(standby);
+        return last != null && isRecent(last) ? last : null;
+    }
+
+    private boolean isRecent(LastRequest request) {
+        return timers.nanos() - request.nanos < REPEAT_TIME.toNanos();
     }
 
     /** Forgets the standbys that have stopped asking this node. */
     public void expireRequests() {
-        requestNanos.values().forEach(standbys -> standbys.values().removeIf(nanos -> !isRecent(nanos)));
-        requestNanos.values().removeIf(Map::isEmpty);
+        lastRequests.values().forEach(standbys -> standbys.values().removeIf(each -> !isRecent(each)));
+        lastRequests.values().removeIf(Map::isEmpty);
     }
 
     /** Changes a lease, and returns its new state. The function is called again after each conflict. */

@@ -313,6 +313,13 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     @Override
+    public void attributeChanged(String name, @Nullable String text) {
+        if (isWriting()) {
+            SessionReplica.writeAttribute(replicator.nextRecord(session), name, text);
+        }
+    }
+
+    @Override
     public boolean keepsDeferredPresence() {
         return !session.isResumable() || replicator.replicatesDeferredPresence();
     }

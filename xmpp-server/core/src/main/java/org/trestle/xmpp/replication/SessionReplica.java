@@ -53,6 +53,9 @@ final class SessionReplica {
     /** The record of an entry of the {@link InboundJournal}. It requires feature level 9. */
     private static final int RECEIVED = 23;
 
+    /** The record of one changed attribute. It requires feature level 9. */
+    private static final int ATTRIBUTE = 30;
+
     // Estimates of the heap overhead of Java objects, in addition to the data: per replica, per queued stanza and per
     // presence record.
     private static final int REPLICA_OVERHEAD_BYTES = 640;
@@ -78,6 +81,11 @@ final class SessionReplica {
 
     private final String address;
     private byte[] state;
+
+    /** The changes that {@link #state} lacks. They are merged when they are larger than it, so each costs constant time. */
+    private Map<String, String> changedAttributes = Map.of();
+
+    private int changedAttributeBytes;
     private int handled;
     private int acknowledged;
     private final Deque<byte[]> unacknowledged = new ArrayDeque<>(2);
@@ -150,6 +158,7 @@ final class SessionReplica {
         return REPLICA_OVERHEAD_BYTES
                 + address.length()
                 + state.length
+                + changedAttributeBytes
                 + (bytes - sharedBytes)
                 + (long) unacknowledged.size() * STANZA_OVERHEAD_BYTES
                 + duplicateFilter.footprint()
@@ -173,6 +182,11 @@ final class SessionReplica {
     static void writeState(ByteBuf out, SessionState state) {
         out.writeByte(STATE);
         bytes(out, state.encode());
+    }
+
+    static void writeAttribute(ByteBuf out, String name, @Nullable String text) {
+        StanzaCodec.text(out.writeByte(ATTRIBUTE), name);
+        StanzaCodec.text(out, text == null ? "" : text);
     }
 
     /** Writes the record of an outbound stanza. */
@@ -229,7 +243,8 @@ final class SessionReplica {
     void applyRecord(ByteBuf in) {
         int kind = in.readByte();
         switch (kind) {
-            case STATE -> state = bytes(in);
+            case STATE -> replaceState(bytes(in));
+            case ATTRIBUTE -> changeAttribute(StanzaCodec.text(in), StanzaCodec.text(in));
             case SENT -> unacknowledged.add(readStanza(in));
             case DEFERRED -> defer(StanzaCodec.text(in), readStanza(in));
             case DEFERRED_SENT -> {
@@ -248,6 +263,23 @@ final class SessionReplica {
             case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             default -> throw new IllegalArgumentException("unknown replication record type " + kind);
+        }
+    }
+
+    private void replaceState(byte[] encoded) {
+        state = encoded;
+        changedAttributes = Map.of();
+        changedAttributeBytes = 0;
+    }
+
+    private void changeAttribute(String name, String text) {
+        if (state.length > 0) {
+            changedAttributes = changedAttributes.isEmpty() ? new LinkedHashMap<>() : changedAttributes;
+            changedAttributes.put(name, text);
+            changedAttributeBytes += name.length() + text.length();
+            if (changedAttributeBytes > state.length + REPLICA_OVERHEAD_BYTES) {
+                replaceState(state().encode());
+            }
         }
     }
 
@@ -438,7 +470,7 @@ final class SessionReplica {
 
     void write(ByteBuf out) {
         StanzaCodec.text(out, address);
-        bytes(out, state);
+        bytes(out, changedAttributes.isEmpty() ? state : state().encode());
         out.writeInt(handled).writeInt(acknowledged);
         StanzaCodec.number(out, unacknowledged.size() + deferred.size() + fromLog.size());
         unacknowledged.forEach(each -> bytes(out, each));
@@ -569,7 +601,7 @@ final class SessionReplica {
     // Accessors for building a snapshot and restoring a session from it.
 
     SessionState state() {
-        return SessionState.decode(state);
+        return SessionState.decode(state).withAttributes(changedAttributes);
     }
 
     int handled() {

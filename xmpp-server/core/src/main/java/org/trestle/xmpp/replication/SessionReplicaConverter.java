@@ -109,6 +109,7 @@ final class SessionReplicaConverter {
         session.continueOrderAfterMove();
         // Enabling the stream sends the first snapshot, which must have the senders.
         context.failover().restorePresenceSenders(session, replica.presenceSenders());
+        context.failover().restoreOpenRequests(session);
         stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), clientCount != null);
 
         context.broadcasts().continueAfterMove(session);

@@ -4,11 +4,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.session.SessionAttributes;
 
 /**
  * The part of a session's replicated state that rarely changes.
@@ -29,6 +31,16 @@ record SessionState(
         Set<String> attributes,
         @Nullable Presence presence,
         Set<Jid> directed) {
+
+    /** @param texts the new text of each attribute, which is empty if the attribute is removed */
+    SessionState withAttributes(Map<String, String> texts) {
+        SessionAttributes changed = new SessionAttributes();
+        texts.forEach((name, text) -> changed.putText(name, text.isEmpty() ? null : text));
+        Set<String> entries = new LinkedHashSet<>(attributes);
+        entries.removeIf(entry -> texts.containsKey(SessionAttributes.nameOf(entry)));
+        entries.addAll(changed.entriesExcept());
+        return new SessionState(resumptionSeconds, uncounted, rosterVersion, motdSent, entries, presence, directed);
+    }
 
     byte[] encode() {
         ByteBuf out = Unpooled.buffer(64);

@@ -46,6 +46,8 @@ import org.trestle.xmpp.route.component.ComponentRouter;
 import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.FailoverRouter;
+import org.trestle.xmpp.route.delivery.LeaseFence;
+import org.trestle.xmpp.route.delivery.OpenRequestTracker;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RefusedStanzas;
 import org.trestle.xmpp.route.delivery.ReturnedStanzaHandler;
@@ -77,6 +79,8 @@ public final class Router implements StanzaRouter {
     private final PresenceTracker presenceTracker;
     private final PresenceBroadcaster broadcaster;
     private final StanzaDispatcher delivery;
+    private final LeaseFence fence;
+    private final OpenRequestTracker requests;
 
     private final ComponentRouter components;
     private final RouteHooks hooks;
@@ -168,11 +172,23 @@ public final class Router implements StanzaRouter {
                     }
                 });
         UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
+        fence = new LeaseFence(dependencies.delivery().leases(), meters);
+        requests = new OpenRequestTracker(
+                dependencies, bounces, domain -> domainClassifier.of(domain) == DomainKind.SERVICE);
         delivery = new StanzaDispatcher(
-                dependencies, failoverBuffer, link, presenceTracker, bounces, undelivered, meters, this::dispatch);
+                dependencies,
+                failoverBuffer,
+                link,
+                presenceTracker,
+                fence,
+                requests,
+                bounces,
+                undelivered,
+                meters,
+                this::dispatch);
         carbons = new CarbonRouting(directory, hooks, delivery);
         presenceTracker.setUnavailableSender(this::sendUnavailable);
-        components = new ComponentRouter(dependencies, link, delivery, bounces, meters);
+        components = new ComponentRouter(dependencies, link, delivery, requests, bounces, meters);
         dependencies.handover().setRouting(new HandoverRouting(hooks, delivery, components, presenceTracker));
         returnedStanzas = new ReturnedStanzaHandler(
                 directory,
@@ -187,6 +203,7 @@ public final class Router implements StanzaRouter {
         failover = new FailoverRouter(
                 failoverBuffer,
                 presenceTracker,
+                requests,
                 link,
                 undelivered,
                 this::dispatch,
@@ -255,7 +272,8 @@ public final class Router implements StanzaRouter {
                     .returned(
                             returned.frame(),
                             Duration.between(
-                                    returned.at(), dependencies.timers().now()));
+                                    returned.at(), dependencies.timers().now()),
+                            stanza -> fence.discards(stanza, returned.at()));
         } else {
             returnedStanzas.returned(returned);
         }
@@ -331,6 +349,10 @@ public final class Router implements StanzaRouter {
 
     @Override
     public void routeReceived(Stanza stanza, Endpoint sender) {
+        if (stanza instanceof Iq iq && iq.isRequest()) {
+            requests.whileRouting(iq, () -> route(iq, sender));
+            return;
+        }
         int number = sender.sequenceNumber();
         if (number == 0 || !isNumberedPresence(stanza)) {
             route(stanza, sender);
@@ -477,6 +499,11 @@ public final class Router implements StanzaRouter {
     }
 
     private void dispatch(DomainKind kind, Jid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        if ((kind == DomainKind.COMPONENT || (kind == DomainKind.ACCOUNTS && to instanceof FullJid))
+                && !requests.admits(envelope, kind == DomainKind.COMPONENT)) {
+            bounces.bounce(envelope, StanzaBouncer.QUEUE_FULL);
+            return;
+        }
         switch (kind) {
             case ACCOUNTS -> routeToLocalDomain(to, envelope, excludedEndpoint);
             case COMPONENT -> {
@@ -745,6 +772,8 @@ public final class Router implements StanzaRouter {
         presenceTracker.tick();
         broadcaster.tick();
         components.tick();
+        fence.tick();
+        requests.tick();
     }
 
     /**
@@ -756,6 +785,7 @@ public final class Router implements StanzaRouter {
         subscription.close();
         broadcaster.close();
         components.close();
+        fence.close();
         bufferSubscription.close();
         servingSubscription.close();
         leaseSubscription.close();

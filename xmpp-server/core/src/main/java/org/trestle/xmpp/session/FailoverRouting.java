@@ -51,6 +51,9 @@ public interface FailoverRouting {
      */
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known);
 
+    /** Continues to watch the unanswered requests of a session whose attributes and queue have been restored. */
+    void restoreOpenRequests(ClientSession session);
+
     /**
      * Reroutes a stanza that an ended session did not acknowledge, as if the session had ended before the stanza was
      * sent.

@@ -23,6 +23,9 @@ public interface SessionReplication {
     /** Schedules the replication of the session's presence and attributes. */
     void stateChanged();
 
+    /** Replicates one {@link SessionAttributes#putText} without the rest of the state. Requires feature level 9. */
+    void attributeChanged(String name, @Nullable String text);
+
     /** Runs a task once the standby has acknowledged all records written so far, or this node continues without it. */
     void whenReplicated(Runnable task);
 

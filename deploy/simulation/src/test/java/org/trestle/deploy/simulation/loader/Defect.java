@@ -94,6 +94,10 @@ public enum Defect {
     REMOVED_CONTACTS_FORGOTTEN(".*PictureRule"),
     /** Connectors get no lease. Only the scenario with two instances finds this. */
     NO_LEASE("OneActiveInstanceRule"),
+    /** The stanzas of a replaced instance are delivered. Only that scenario finds this too. */
+    NO_LEASE_FENCE("SuccessionRule"),
+    /** The requests that a replaced instance has not answered get no error. Only that scenario finds this too. */
+    NO_LEASE_ERRORS("AnsweredRequestRule"),
     /** A node dates its records by its machine's clock. */
     OWN_CLOCK_BELIEVED("StoredDateRule");
 

@@ -142,6 +142,8 @@ public final class Patches {
             defect(Defect.REMOVED_CONTACTS_FORGOTTEN, "RecentContactChanges", "of", account -> List.of()),
             defect(Defect.OWN_CLOCK_BELIEVED, "ClusterClock", "recordTime", none -> Substitutes.now()),
             defect(Defect.NO_LEASE, "ConnectorLeases", "isEnabled", none -> false),
+            defect(Defect.NO_LEASE_FENCE, "LeaseFence", "discards", envelope -> false),
+            defect(Defect.NO_LEASE_ERRORS, "OpenRequestTracker", "tick", NOTHING),
             defect(Defect.NO_CONNECTOR_FILTER, "ReceivedOriginSet", "add", origin -> true),
             defect(Defect.ROOM_STANZAS_NOT_RESENT, "ConnectorSessions", "catchUp", NOTHING),
             defect(Defect.COMPONENT_NOT_AWAITED, "ComponentConnectionSelector", "expectReconnect", NOTHING),

@@ -97,6 +97,16 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         return count[0];
     }
 
+    /** Returns the one of these nodes to which the link sends. */
+    public SimNode sendingNode(List<SimNode> nodes) {
+        String[] address = {""};
+        host.control().runNow(() -> address[0] = link.status().node().host());
+        return nodes.stream()
+                .filter(node -> node.address().getHostAddress().equals(address[0]))
+                .findAny()
+                .orElseThrow();
+    }
+
     public void start() {
         host.control().execute(() -> {
             hasExited = false;

@@ -12,10 +12,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.xml.Element;
 
 /** Two instances of one call bridge, which exchange messages with a user whenever they believe that they are active. */
 public final class InstanceWorkload {
@@ -34,6 +36,12 @@ public final class InstanceWorkload {
     private final Set<List<ConnectorHost.Term>> announced = new HashSet<>();
 
     private final List<Presence.Type> presence = new ArrayList<>();
+
+    /** The user's requests that have neither an answer nor an error. */
+    private final Map<String, Sent> unanswered = new HashMap<>();
+
+    private int requests;
+    private ConnectorHost.@Nullable Term lastHeard;
 
     public InstanceWorkload(World world, SimCluster cluster, boolean isComponent) {
         this.world = world;
@@ -79,7 +87,26 @@ public final class InstanceWorkload {
         return effectiveNanos.getOrDefault(instance.term(), 0L) > nanos;
     }
 
+    /** Returns the IDs of the unanswered requests that the user's present session has sent before this time. */
+    public List<String> unanswered(long beforeNanos) {
+        return unanswered.keySet().stream()
+                .filter(id -> unanswered.get(id).sender == user.term() && unanswered.get(id).nanos < beforeNanos)
+                .toList();
+    }
+
+    private Stanza request(ConnectorHost.Term term) {
+        String id = "request." + ++requests;
+        unanswered.put(id, new Sent(term, world.nanos()));
+        return Iq.of(
+                Iq.Type.GET,
+                user.address(),
+                instances.get(0).address(),
+                id,
+                Element.of("ping", "urn:xmpp:ping").build());
+    }
+
     private void talk() {
+        user.send(this::request);
         user.send(term -> message(term, user, instances.get(0)));
         for (ConnectorHost instance : instances) {
             instance.send(term -> user.term() != null && announced.add(List.of(term, user.term()))
@@ -101,12 +128,21 @@ public final class InstanceWorkload {
         if (stanza instanceof Presence update && recipient == null) {
             presence.add(update.type());
         }
+        if (recipient == null) {
+            unanswered.remove(stanza.id());
+        }
         Sent message = sent.get(stanza.id());
         if (message == null || stanza.isError()) {
             return;
         }
         undelivered.remove(stanza.id());
         ConnectorHost.Term term = recipient == null ? message.sender : recipient;
+        if (recipient == null) {
+            if (lastHeard != null && lastHeard.sinceNanos() > term.sinceNanos()) {
+                world.fail("SuccessionRule: " + stanza.id() + " has arrived after a message of " + lastHeard);
+            }
+            lastHeard = term;
+        }
         effectiveNanos.merge(term, message.nanos, Math::max);
         effectiveNanos.forEach((other, nanos) -> {
             if (other != term && nanos > term.sinceNanos() && message.nanos > other.sinceNanos()) {

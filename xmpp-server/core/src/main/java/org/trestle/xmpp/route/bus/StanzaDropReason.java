@@ -36,6 +36,8 @@ public enum StanzaDropReason {
     OVERTAKEN,
     /** A duplicate, resent by a node that could not know whether the stanza had arrived. */
     TWICE,
+    /** A stanza of an instance whose lease has passed to another. */
+    FENCED,
     /** The stanza was forwarded too many times. */
     HOPS,
     /** A frame on the node bus that could not be decoded or buffered, or that came from a lost node. */

@@ -15,6 +15,7 @@ import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.component.ComponentTransfers.Transfer;
+import org.trestle.xmpp.route.delivery.OpenRequestTracker;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 
 /**
@@ -36,6 +37,7 @@ final class ComponentQueue {
     record Services(
             ComponentConnectionSelector connections,
             ComponentTransfers transfers,
+            OpenRequestTracker requests,
             SessionMemoryBudgets memory,
             StanzaBouncer bounces,
             BridgeHandover handover) {}
@@ -115,6 +117,7 @@ final class ComponentQueue {
 
     private void refuse(Envelope envelope, StanzaError noRoom) {
         hasUnreportedLoss |= envelope.mustArrive();
+        services.requests.onLeftQueue(envelope, null);
         services.bounces.bounce(envelope, noRoom);
     }
 
@@ -214,12 +217,17 @@ final class ComponentQueue {
 
     private void removeConfirmed() {
         while (transfer != null && transfer.removeReceipt()) {
-            release(unconfirmed.remove());
+            release(unconfirmed.remove(), transfer.to());
             secondsWithoutReceipt = 0;
         }
     }
 
     private Envelope release(Entry entry) {
+        return release(entry, null);
+    }
+
+    private Envelope release(Entry entry, @Nullable ComponentConnectionEntry receiver) {
+        services.requests.onLeftQueue(entry.envelope, receiver);
         bytes -= entry.charge.bytes();
         entry.charge.release();
         return entry.envelope;

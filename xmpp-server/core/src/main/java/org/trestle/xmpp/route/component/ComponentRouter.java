@@ -29,6 +29,7 @@ import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
+import org.trestle.xmpp.route.delivery.OpenRequestTracker;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
@@ -58,6 +59,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             RouterDependencies parts,
             RoutingFrameSender link,
             StanzaDispatcher delivery,
+            OpenRequestTracker requests,
             StanzaBouncer bounces,
             RouteMeters meters) {
         this.cluster = parts.cluster();
@@ -67,7 +69,8 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         receipts = new ComponentDeliveryAckSender(link, parts.timers());
         connections = new ComponentConnectionSelector(cluster, parts.delivery().leases(), parts.endpoints(), meters);
         transfers = new ComponentTransfers(cluster, link, delivery);
-        services = new ComponentQueue.Services(connections, transfers, parts.memory(), bounces, parts.handover());
+        services = new ComponentQueue.Services(
+                connections, transfers, requests, parts.memory(), bounces, parts.handover());
         subscriptions = List.of(
                 cluster.directory().listen(this),
                 cluster.onServing(this::onServingChanged),

@@ -27,6 +27,7 @@ import org.trestle.xmpp.session.PresenceSender;
 public final class FailoverRouter implements FailoverRouting {
     private final FailoverBuffer failoverBuffer;
     private final PresenceTracker presenceTracker;
+    private final OpenRequestTracker requests;
     private final RoutingFrameSender link;
     private final UndeliveredStanzaPolicy undelivered;
     private final StanzaDispatcher.Rerouter rerouter;
@@ -38,6 +39,7 @@ public final class FailoverRouter implements FailoverRouting {
     public FailoverRouter(
             FailoverBuffer failoverBuffer,
             PresenceTracker presenceTracker,
+            OpenRequestTracker requests,
             RoutingFrameSender link,
             UndeliveredStanzaPolicy undelivered,
             StanzaDispatcher.Rerouter rerouter,
@@ -48,6 +50,7 @@ public final class FailoverRouter implements FailoverRouting {
         this.failoverBuffer = failoverBuffer;
         this.presenceTracker = presenceTracker;
         this.link = link;
+        this.requests = requests;
         this.undelivered = undelivered;
         this.rerouter = rerouter;
         this.meters = meters;
@@ -83,6 +86,11 @@ public final class FailoverRouter implements FailoverRouting {
     @Override
     public void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
         presenceTracker.restorePresenceSenders(session, known);
+    }
+
+    @Override
+    public void restoreOpenRequests(ClientSession session) {
+        requests.restore(session);
     }
 
     @Override

@@ -48,6 +48,8 @@ public final class StanzaDispatcher {
     private final FailoverBuffer failoverBuffer;
     private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
+    private final LeaseFence fence;
+    private final OpenRequestTracker requests;
     private final StanzaBouncer bounces;
     private final UndeliveredStanzaPolicy undelivered;
     private final RouteMeters meters;
@@ -59,6 +61,8 @@ public final class StanzaDispatcher {
             FailoverBuffer failoverBuffer,
             RoutingFrameSender link,
             PresenceTracker presenceTracker,
+            LeaseFence fence,
+            OpenRequestTracker requests,
             StanzaBouncer bounces,
             UndeliveredStanzaPolicy undelivered,
             RouteMeters meters,
@@ -69,6 +73,8 @@ public final class StanzaDispatcher {
         this.fromLog = dependencies.delivery().fromLog();
         this.failoverBuffer = failoverBuffer;
         this.link = link;
+        this.fence = fence;
+        this.requests = requests;
         this.presenceTracker = presenceTracker;
         this.bounces = bounces;
         this.undelivered = undelivered;
@@ -221,10 +227,11 @@ public final class StanzaDispatcher {
     }
 
     private void deliver(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
-        if (presenceTracker.isPrematureOrObsolete(envelope, endpoint)) {
+        if (fence.discards(envelope) || presenceTracker.isPrematureOrObsolete(envelope, endpoint)) {
             skipped(endpoint, envelope);
             return;
         }
+        requests.onDelivery(envelope.stanza(), endpoint);
         // This comes first, so that a duplicate is not refused, and the duplicate of a refused stanza is not delivered.
         Arrival arrival = envelope.sequenceNumber() == 0 ? Arrival.IN_ORDER : recordArrival(endpoint, envelope);
         Stanza stanza = undelivered.admit(endpoint, arrival, recipient == RecipientSelectionMode.EACH, envelope);

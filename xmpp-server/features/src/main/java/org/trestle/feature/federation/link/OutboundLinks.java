@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -400,11 +401,14 @@ public final class OutboundLinks implements FederationGateway {
     }
 
     @Override
-    public void returned(ByteBuf frame, Duration age) {
+    public void returned(ByteBuf frame, Duration age, Predicate<Stanza> isFenced) {
         if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
             return; // A new standby gets the whole queue anyway, and a request for confirmation is repeated.
         }
         QueuedStanza stanza = QueuedStanza.read(frame, services::payerOf, federation.nanos());
+        if (isFenced.test(stanza.stanza())) {
+            return;
+        }
         Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza, age);
         if (federation.loop().inEventLoop() && !closed) {
             task.run();
