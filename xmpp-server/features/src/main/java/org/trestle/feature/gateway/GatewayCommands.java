@@ -140,7 +140,7 @@ final class GatewayCommands {
                         GatewayCommands::list));
     }
 
-    /** A component is never pruned, because its deletion ends the users' subscriptions to its contacts. */
+    /** Only the file that manages a component can prune it, because its deletion ends the users' subscriptions to its contacts. */
     static List<SettingsSection<?>> settings() {
         return List.of(SettingsSection.<Gateway>named(
                         "components",
