@@ -128,6 +128,27 @@ final class ResendingHabitsTest extends ArchiveFixture {
     }
 
     @Test
+    void aFencedNodeDoesNotDeliverWhatTheClientHasPassedOver() throws Exception {
+        String id = enabled(alice);
+        Peer carol = cluster.node(2).client("carol", "c");
+        TestCluster.Node fenced = cluster.node(0);
+        cluster.settleAll();
+        cluster.node(2).cutOff = true;
+        alice.message(Message.Type.HEADLINE, carol.jid.toString(), "a");
+        cluster.settleAll();
+        cluster.node(2).cutOff = false;
+        cluster.declareLost(fenced);
+        resumed(alice, 1, id, 0, 0).message(Message.Type.HEADLINE, carol.jid.toString(), "x");
+        expect(carol, "x");
+
+        fenced.lanes.get(0).execute(() -> fenced.onReturned(cluster.node(2).id));
+
+        cluster.settleAll();
+        carol.expectNothing();
+        assertEquals(1, fenced.counted("xmpp.route.dropped", "why", "overtaken"));
+    }
+
+    @Test
     void aSessionFromBeforeTheUpgradeStartsItsJournal() throws Exception {
         cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_READ_CONDITIONS);
         String id = enabled(alice);

@@ -197,6 +197,7 @@ public final class Router implements StanzaRouter {
                 undelivered,
                 bounces,
                 refusedStanzas,
+                failoverBuffer.abandoned(),
                 meters,
                 this::dispatch,
                 components::isOwn);

@@ -77,6 +77,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         /** Whether a stanza has come from another node or was returned. Such a stanza does not wait for a move to settle. */
         boolean hasRelayed;
 
+        /** Whether this node has been declared lost since the queue was created. */
+        volatile boolean wasFenced;
+
         SessionQueue(Binding recipient, boolean isForService) {
             this.recipient = recipient;
             this.isForService = isForService;
@@ -96,6 +99,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final NodeBus bus;
     private final Supplier<NodeId> self;
     private final UnsettledMoves moves;
+    private final AbandonedStanzas abandoned;
     private final SessionMemoryBudgets memory;
     private final Endpoints endpoints;
     private final Function<Jid, List<Jid>> sendersOf;
@@ -120,6 +124,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         this.moves = new UnsettledMoves(bus, dependencies.endpoints()::loops, self);
         this.endpoints = dependencies.endpoints();
         this.sendersOf = sendersOf;
+        this.abandoned = new AbandonedStanzas(dependencies.cluster(), sendersOf);
         this.listener = listener;
         this.timers = dependencies.timers();
     }
@@ -291,7 +296,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                     sender, (key, queues) -> queues.remove(buffered) && queues.isEmpty() ? null : queues);
         }
         for (BufferedStanza each : buffered.all) {
-            redeliver(of, each.recipient, each.envelope);
+            if (!buffered.wasFenced || !abandoned.contains(each.recipient, each.envelope)) {
+                redeliver(of, each.recipient, each.envelope);
+            }
         }
         buffered.released.complete(null);
         if (!buffered.sequenceIds.isEmpty()) {
@@ -304,6 +311,10 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     CompletionStage<?> awaitForwarded(String sequenceId) {
         CompletableFuture<Void> stage = unforwarded.get(sequenceId);
         return stage == null || stage.isDone() ? null : stage;
+    }
+
+    public AbandonedStanzas abandoned() {
+        return abandoned;
     }
 
     /** Returns the sessions for which stanzas are buffered. Thread-safe. */
@@ -347,6 +358,16 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                 loop.execute(() -> release(loop, of));
             }
         });
+    }
+
+    @Override
+    public void nodeLost(NodeId node) {
+        if (node.equals(self.get())) {
+            abandoned.onOwnLoss();
+            buffersByLoop
+                    .values()
+                    .forEach(loopBuffer -> loopBuffer.bySession.values().forEach(queue -> queue.wasFenced = true));
+        }
     }
 
     @Override
