@@ -1,0 +1,350 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jivesoftware.smack.filter.MessageWithBodiesFilter;
+import org.jivesoftware.smack.packet.Message;
+import org.jivesoftware.smack.packet.StanzaBuilder;
+import org.jivesoftware.smackx.muc.MultiUserChatManager;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.jxmpp.jid.impl.JidCreate;
+import org.jxmpp.jid.parts.Resourcepart;
+import org.trestle.deploy.LineSender.Library;
+import org.trestle.deploy.LineSender.Server;
+import org.trestle.deploy.bench.ServerProcess;
+
+/**
+ * Checks the delivery guarantee with unmodified client libraries. Each sends a batch and exits, to Prosody and to three nodes with the
+ * default timeouts. Those that resume then chat through a drain, a kill and a power loss of their node, and one floods a room during
+ * the kill. {@code -Dtrestle.golden=write} puts the results into the manual.
+ */
+@Tag("system")
+@Tag("alone")
+final class ClientLibrariesIT {
+    private static final Path PAGE = Path.of("../docs/reference/client-libraries.md");
+    private static final String READER = "reader@" + TestCluster.DOMAIN;
+    private static final String ROOM = "flooded@conference." + TestCluster.DOMAIN;
+    private static final int BATCH = 2000;
+
+    /** More than a session's queue of unacknowledged stanzas holds. */
+    private static final int FLOOD = 8000;
+
+    private static final int MESSAGES_AROUND_FAULT = 30;
+    private static final long SEND_INTERVAL_MILLIS = 50;
+
+    /** Nothing announces that Prosody has discarded the rest of a batch. */
+    private static final Duration PROSODY_DELIVERY_TIME = Duration.ofSeconds(10);
+
+    private final TestResources closing = new TestResources();
+    private final ScheduledExecutorService traffic = Executors.newSingleThreadScheduledExecutor();
+    private final Map<String, Queue<Integer>> arrivals = new ConcurrentHashMap<>();
+    private final Map<Library, List<String>> cells = new EnumMap<>(Library.class);
+    private volatile boolean echoes;
+    private Namespaces network;
+    private TestCluster cluster;
+    private TestClient reader;
+
+    @TempDir
+    Path directory;
+
+    @AfterEach
+    void stop() {
+        traffic.shutdownNow();
+        closing.close();
+    }
+
+    @Test
+    @Timeout(900)
+    void nothingIsLost() throws Throwable {
+        Programs.need("prosody", "prosodyctl", "openssl", "go-sendxmpp", "node", "nft");
+        Programs.needPythonModule("slixmpp");
+        assumeTrue(
+                Files.isDirectory(LineSender.SCRIPTS.resolve("javascript/node_modules/@xmldom")),
+                "skipped: @xmldom/xmldom is not installed (npm ci in deploy/system-tests/src/test/javascript)");
+        sendBatchesToProsody();
+        startCluster();
+        sendBatchesToCluster();
+
+        echoes = true;
+        NodeProcess node = cluster.node(1);
+        chatThrough("drain", () -> RestartTraffic.drain(node));
+        node.command("node", "undrain");
+        cluster.awaitHealthy();
+        chatAndFloodThroughKill();
+        node.start();
+        cluster.awaitHealthy();
+        chatThrough("power", this::cutPower);
+        publish();
+    }
+
+    private void sendBatchesToProsody() throws Exception {
+        int port = Ports.free(2, List.of("127.0.0.1"));
+        Server server = new Server("127.0.0.1", port, port + 1);
+        startProsody(server);
+        try (TestClient recipient = listen(server)) {
+            for (Library library : Library.values()) {
+                LineSender sender = closing.add(new LineSender(
+                        library, user("prosody", library), recipient.bare().toString(), List.of(server), directory));
+                sendBatch(sender);
+                long deadline = System.nanoTime() + PROSODY_DELIVERY_TIME.toNanos();
+                Await.untilTrue(
+                        Await.TIMEOUT,
+                        sender::toString,
+                        () -> arrived(sender).size() >= BATCH || System.nanoTime() - deadline > 0);
+                record(library, arrived(sender).size(), BATCH);
+            }
+        }
+    }
+
+    private void startProsody(Server server) throws Exception {
+        String files = directory + "/" + TestCluster.DOMAIN;
+        Shell.run(
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "rsa:2048",
+                "-nodes",
+                "-subj",
+                "/CN=" + TestCluster.DOMAIN,
+                "-keyout",
+                files + ".key",
+                "-out",
+                files + ".crt");
+        String config = Files.writeString(directory.resolve("prosody.cfg.lua"), """
+                run_as_root = true
+                data_path = "%1$s"
+                certificates = "%1$s"
+                https_ssl = { certificate = "%2$s.crt", key = "%2$s.key" }
+                log = { warn = "*console" }
+                interfaces = { "127.0.0.1" }
+                c2s_ports = { %3$d }
+                http_ports = { }
+                https_ports = { %4$d }
+                http_default_host = "%5$s"
+                modules_enabled = { "roster", "saslauth", "tls", "disco", "ping", "smacks", "websocket" }
+                modules_disabled = { "s2s" }
+                VirtualHost "%5$s"
+                """.formatted(
+                                directory, files, server.clientPort(), server.webPort(), TestCluster.DOMAIN))
+                .toString();
+        List<String> users = new ArrayList<>(List.of("reader"));
+        for (Library library : Library.values()) {
+            users.add(user("prosody", library));
+        }
+        for (String user : users) {
+            Shell.run("prosodyctl", "--config", config, "register", user, TestCluster.DOMAIN, LineSender.PASSWORD);
+        }
+        ServerProcess prosody = new ServerProcess();
+        prosody.start(new ProcessBuilder("prosody", "--config", config, "-F"), directory.resolve("prosody.log"));
+        closing.<AutoCloseable>add(prosody::stop);
+        prosody.awaitPort(new InetSocketAddress(server.host(), server.clientPort()));
+    }
+
+    private void startCluster() throws Exception {
+        network = closing.add(Namespaces.open());
+        cluster = closing.add(
+                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+        cluster.form();
+        cluster.addUser("reader", LineSender.PASSWORD);
+        reader = closing.add(listen(Server.of(cluster.node(3))));
+    }
+
+    /** Logs in the recipient of all messages. */
+    private TestClient listen(Server server) throws Exception {
+        TestClient client = TestClient.login(
+                new InetSocketAddress(server.host(), server.clientPort()),
+                TestCluster.DOMAIN,
+                "reader",
+                LineSender.PASSWORD);
+        client.connection()
+                .addSyncStanzaListener(
+                        stanza -> {
+                            Message message = (Message) stanza;
+                            boolean isFromRoom = message.getType() == Message.Type.groupchat;
+                            CharSequence user = isFromRoom
+                                    ? message.getFrom().getResourceOrEmpty()
+                                    : message.getFrom().getLocalpartOrThrow();
+                            arrivalsOf(user.toString()).add(LineSender.numberOf(message.getBody()));
+                            if (echoes && message.getType() == Message.Type.chat) {
+                                client.connection()
+                                        .sendStanza(StanzaBuilder.buildMessage()
+                                                .to(message.getFrom())
+                                                .ofType(Message.Type.chat)
+                                                .setBody(message.getBody())
+                                                .build());
+                            }
+                        },
+                        MessageWithBodiesFilter.INSTANCE);
+        return client;
+    }
+
+    private void sendBatchesToCluster() throws Exception {
+        for (Library library : Library.values()) {
+            LineSender sender = start("batch", library, READER, 1);
+            sendBatch(sender);
+            assertComplete(sender, "sent", () -> arrived(sender));
+            record(library, arrived(sender).size(), BATCH);
+        }
+    }
+
+    private void sendBatch(LineSender sender) throws Exception {
+        awaitFirstMessage(sender);
+        sender.send(BATCH - 1);
+        sender.exit();
+    }
+
+    private void awaitFirstMessage(LineSender sender) {
+        sender.send(1);
+        awaitArrivals(sender, 1);
+    }
+
+    private void chatAndFloodThroughKill() throws Throwable {
+        MultiUserChatManager.getInstanceFor(reader.connection())
+                .getMultiUserChat(JidCreate.entityBareFrom(ROOM))
+                .create(Resourcepart.from("reader"))
+                .makeInstant();
+        LineSender flooder = start("flood", Library.XMPP_JS, ROOM, 1, 2);
+        awaitFirstMessage(flooder);
+        chatThrough("kill", () -> {
+            flooder.send(FLOOD);
+            awaitArrivals(flooder, FLOOD / 2);
+            cluster.node(1).kill();
+        });
+        Await.untilTrue(Await.TIMEOUT, () -> "resumes: " + flooder, flooder::hasResumed);
+        assertBothDirections(flooder);
+    }
+
+    /** The host falls silent until its node is missed, and then answers its old connections with resets, as after a reboot. */
+    private void cutPower() throws Exception {
+        NodeProcess node = cluster.node(1);
+        network.setLinkUp(1, false);
+        node.kill();
+        network.drop(1, false, "tcp flags & rst == 0");
+        network.reject(1, node.clientPort());
+        network.reject(1, node.sharedPort());
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> node + " is missed",
+                () -> cluster.status(cluster.node(2)).contains("2 of 3 up"));
+        network.setLinkUp(1, true);
+    }
+
+    private void chatThrough(String name, Executable fault) throws Throwable {
+        List<LineSender> senders = new ArrayList<>();
+        for (Library library : Library.values()) {
+            if (library.resumes()) {
+                LineSender sender = start(name, library, READER, 1, 2);
+                awaitFirstMessage(sender);
+                senders.add(sender);
+            } else {
+                cells.get(library).add("Does not resume");
+            }
+        }
+        Future<?> chat = traffic.scheduleWithFixedDelay(
+                () -> senders.forEach(sender -> sender.send(1)), 0, SEND_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        senders.forEach(sender -> awaitArrivals(sender, MESSAGES_AROUND_FAULT));
+        fault.execute();
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "all resume: " + senders,
+                () -> senders.stream().allMatch(LineSender::hasResumed));
+        chat.cancel(false);
+        traffic.submit(() -> senders.forEach(sender -> sender.send(MESSAGES_AROUND_FAULT)))
+                .get();
+        for (LineSender sender : senders) {
+            assertBothDirections(sender);
+            record(sender.library, arrived(sender).size(), sender.sent());
+        }
+    }
+
+    private void assertBothDirections(LineSender sender) throws Exception {
+        assertComplete(sender, "sent", () -> arrived(sender));
+        assertComplete(sender, "returned", () -> sender.numbers("received"));
+        assertEquals(arrived(sender), sender.numbers("received"), sender::toString);
+        sender.exit();
+    }
+
+    /** Every message arrives once and in order. Only one that was neither acknowledged nor resent may be missing. */
+    private static void assertComplete(LineSender sender, String direction, Supplier<List<Integer>> numbers) {
+        Supplier<String> what = () ->
+                numbers.get().size() + " of " + sender.sent() + " " + direction + " messages have arrived: " + sender;
+        Await.untilTrue(Await.TIMEOUT, what, () -> numbers.get().contains(sender.sent() - 1));
+        List<Integer> actual = numbers.get();
+        List<Integer> abandoned = sender.numbers("abandoned");
+        assertEquals(
+                IntStream.range(0, sender.sent())
+                        .filter(number -> !abandoned.contains(number) || actual.contains(number))
+                        .boxed()
+                        .toList(),
+                actual,
+                what);
+    }
+
+    private LineSender start(String phase, Library library, String recipient, int... nodes) throws Exception {
+        String user = user(phase, library);
+        cluster.addUser(user, LineSender.PASSWORD);
+        List<Server> servers =
+                IntStream.of(nodes).mapToObj(cluster::node).map(Server::of).toList();
+        return closing.add(new LineSender(library, user, recipient, servers, directory));
+    }
+
+    private static String user(String phase, Library library) {
+        return phase + "-" + library.title.toLowerCase(Locale.ROOT);
+    }
+
+    private Queue<Integer> arrivalsOf(String user) {
+        return arrivals.computeIfAbsent(user, absent -> new ConcurrentLinkedQueue<>());
+    }
+
+    private List<Integer> arrived(LineSender sender) {
+        return List.copyOf(arrivalsOf(sender.user));
+    }
+
+    private void awaitArrivals(LineSender sender, int count) {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> count + " messages arrive from " + sender,
+                () -> arrived(sender).size() >= count);
+    }
+
+    private void record(Library library, int arrived, int sent) {
+        String cell = String.format(Locale.ROOT, "%,d of %,d", arrived, sent);
+        cells.computeIfAbsent(library, absent -> new ArrayList<>()).add(cell);
+        System.out.println("measured: " + library.title + " " + cells.get(library));
+    }
+
+    private void publish() throws Exception {
+        StringBuilder table = new StringBuilder(
+                "| Library | Batch to Prosody | Batch to Trestle | Drain | Kill | Power loss |\n|---|---|---|---|---|---|\n");
+        cells.forEach((library, row) -> table.append("| " + library.title + " | " + String.join(" | ", row) + " |\n"));
+        System.out.print(table);
+        if ("write".equals(System.getProperty("trestle.golden"))) {
+            Files.writeString(PAGE, Files.readString(PAGE).replaceFirst("(?m)(^\\|.*\n)+", table.toString()));
+        }
+    }
+}
