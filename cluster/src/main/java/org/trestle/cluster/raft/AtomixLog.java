@@ -279,7 +279,7 @@ final class AtomixLog implements ReplicatedLog {
                 raft.transition(raft.getCluster().getMember().getType());
             }
             history.start();
-            announceStart();
+            membership.announce();
             session.start();
             scheduleCheck();
             started.complete(null);
@@ -307,17 +307,6 @@ final class AtomixLog implements ReplicatedLog {
         List<RaftMember> members = new ArrayList<>(List.of(only));
         raft.getCluster()
                 .configure(new Configuration(index, raft.getTerm(), timers.now().toEpochMilli(), members));
-    }
-
-    /**
-     * Tells the leader immediately that this node is back, because the leader retries absent members with increasing
-     * backoff.
-     */
-    private void announceStart() {
-        raft.getCluster().getMembers().stream()
-                .map(RaftMember::memberId)
-                .filter(member -> !member.equals(self))
-                .forEach(member -> link.request(member, RaftMessageDispatcher.MEMBER_STARTED));
     }
 
     private CompletionStage<byte[]> receive(NodeId from, byte[] body) {

@@ -42,6 +42,7 @@ final class MembershipChange {
      */
     private static final int MAX_UNCONFIRMED_CHECKS = 10;
 
+    private static final int WAITS_PER_ANNOUNCEMENT = 10;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final RaftContext raft;
@@ -69,6 +70,15 @@ final class MembershipChange {
                                         + (attempt.lastError == null ? "" : ": " + attempt.lastError)));
         raft.getThreadContext().execute(attempt::begin);
         return attempt.done;
+    }
+
+    /** Tells the leader that this node runs, because the leader retries absent members with increasing backoff. */
+    void announce() {
+        MemberId self = raft.getCluster().getMember().memberId();
+        raft.getCluster().getMembers().stream()
+                .map(RaftMember::memberId)
+                .filter(member -> !member.equals(self))
+                .forEach(member -> link.request(member, RaftMessageDispatcher.MEMBER_STARTED));
     }
 
     /** Removes {@code node}; completes when the configuration without it is committed. */
@@ -126,6 +136,7 @@ final class MembershipChange {
 
         int turn;
         int unconfirmedChecks;
+        int waits;
 
         volatile @Nullable String lastError;
 
@@ -168,10 +179,21 @@ final class MembershipChange {
             // Request promotion to voter only after this node has applied the entry that added it to the cluster. A
             // voter that lags behind would delay every commit.
             if (raft.getLeader() == null || raft.getLastApplied() < known.index()) {
-                later(this::step);
+                awaitEntries();
                 return;
             }
             become(RaftMember.Type.ACTIVE);
+        }
+
+        /**
+         * After failed requests, the leader pauses for up to a minute unless it hears from the member. A voter ends that pause with its
+         * pre-votes, but this node sends none yet.
+         */
+        private void awaitEntries() {
+            if (++waits % WAITS_PER_ANNOUNCEMENT == 0) {
+                announce();
+            }
+            later(this::step);
         }
 
         private void verify() {
@@ -180,7 +202,7 @@ final class MembershipChange {
                     raft.getRole() == RaftServer.Role.FOLLOWER || raft.getRole() == RaftServer.Role.LEADER;
             RaftMember leader = raft.getLeader();
             if (!hasVotingRole || leader == null || raft.getLastApplied() < known.index()) {
-                later(this::step);
+                awaitEntries();
                 return;
             }
             link.request(leader.memberId(), RaftMessageDispatcher.VOTERS)

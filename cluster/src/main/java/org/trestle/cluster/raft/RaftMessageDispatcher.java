@@ -37,7 +37,7 @@ final class RaftMessageDispatcher {
     /** Asks the leader for the voters in its stored configuration. The response is their IDs, separated by spaces. */
     static final String VOTERS = "voters";
 
-    /** Sent by a node that has just started. A leader responds with a heartbeat. */
+    /** Sent by a node that has just started, or is joining. A leader responds with a heartbeat. */
     static final String MEMBER_STARTED = "hello";
 
     /** The logger name differs from the class name, so that operators' existing log filters keep working. */

@@ -8,14 +8,18 @@ import io.atomix.protocols.raft.protocol.AppendRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
+import org.trestle.cluster.sim.SimNetwork.Fate;
 
-/** A majority elects a leader although the only node with a complete log has just started. */
+/** A node that has just started becomes a voter, and is elected if no other node has a complete log. */
 @ExtendWith(LogCrashTest.InSimulatedTime.class)
 final class ElectionLivenessTest {
     /** Returns a stopped cluster whose second node lacks the last entries. */
@@ -65,6 +69,20 @@ final class ElectionLivenessTest {
         Node behind = cluster.start(2, Start.RESUME);
         scenario.until(() -> behind.log().status().leader() != null);
         scenario.commit(behind, 1);
+        cluster.alive().forEach(cluster::kill);
+    }
+
+    @Test
+    void aJoinContinuesSoonAfterTheLeaderCanReachTheNode(@TempDir Path directory) {
+        EngineCluster cluster = new LogCrashScenario(directory).cluster;
+        Node leader = cluster.start(1, Start.BOOTSTRAP);
+        cluster.network.faults((subject, request, answer) ->
+                subject.equals(ReplicatedLogFactory.HISTORY_SUBJECT) ? new Fate(0, Duration.ZERO) : Fate.ORDINARY);
+        CompletionStage<Void> joined = cluster.start(2, Start.JOIN).log().join(List.of(leader.id));
+        cluster.timers.advance(Duration.ofSeconds(16));
+
+        cluster.network.faults((subject, request, answer) -> Fate.ORDINARY);
+        cluster.await("the join", joined, Duration.ofSeconds(2));
         cluster.alive().forEach(cluster::kill);
     }
 }
