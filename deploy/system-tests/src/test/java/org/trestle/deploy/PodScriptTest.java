@@ -1,8 +1,11 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class PodScriptTest {
     private static final String STUBS = """
             sleep() { [ "$1" != 60 ]; }
-            trestle() { echo "trestle $*"; }
+            trestle() { echo "trestle $*"; [ "$1" != config ] || ! grep wrong trestle.conf; }
             xmpp() { echo "xmpp $*: this node has left its cluster"; }
             """;
     private static final String PODS =
@@ -26,7 +29,7 @@ final class PodScriptTest {
     private String run(String mode, String dns) throws Exception {
         Files.writeString(folder.resolve("pods"), "calls-0 calls-1 calls-2 calls-3 calls-4\n");
         String script = Files.readString(Path.of("src/helm/pod"))
-                .replaceAll("/(etc|var/lib|opt)/trestle(/conf)?", folder.toString())
+                .replaceAll("/(etc|var/lib|opt)/trestle(/conf|/bin)?", folder.toString())
                 .replace(">/proc/1/fd/1", "")
                 .replace("exec trestle", "trestle");
         String getent = "getent() { case $2 in " + dns + " *) return 2 ;; esac; }\n";
@@ -48,6 +51,22 @@ final class PodScriptTest {
         assertFalse(leaves(""), "the DNS is down");
         assertFalse(leaves("*) echo 192.0.2.1 ;;"), "a wildcard answers");
         assertTrue(leaves(PODS + "calls-last.*) echo 10.0.0.2 ;;"));
+    }
+
+    @Test
+    void aPodDoesNotStartWithChangedOptionsThatFailTheCheck() throws Exception {
+        Files.copy(Path.of("src/dist/bin/program"), folder.resolve("trestle"));
+        Files.writeString(folder.resolve("reference.conf"), " peers = []");
+        Files.createDirectory(folder.resolve("cluster"));
+        Path options = Files.writeString(folder.resolve("trestle.conf"), "right");
+        assertTrue(run("node", "").contains("config check"));
+
+        Files.writeString(options, "wrong");
+        String refusal = assertThrows(IOException.class, () -> run("node", "")).getMessage();
+        assertTrue(refusal.endsWith("config check --config node.conf\nwrong\n"), refusal);
+
+        Files.writeString(options, "right");
+        assertEquals("trestle run --config node.conf\n", run("node", ""));
     }
 
     @Test
