@@ -776,6 +776,10 @@
         <configuration>
           <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. -->
           <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
+          <!-- Without a locale, Java can represent only ASCII in the names of files. The launcher sets the same one. -->
+          <environmentVariables>
+            <LC_ALL>C.UTF-8</LC_ALL>
+          </environmentVariables>
           <trimStackTrace>false</trimStackTrace>
           <skipTests>${unit.skip}</skipTests>
         </configuration>

@@ -111,6 +111,16 @@
                   </mapper>
                 </data>
                 <data>
+                  <src>${project.basedir}/src/package/needrestart/trestle.conf</src>
+                  <type>file</type>
+                  <conffile>true</conffile>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/etc/needrestart/conf.d</prefix>
+                    <filemode>644</filemode>
+                  </mapper>
+                </data>
+                <data>
                   <src>${project.build.directory}/share</src>
                   <type>directory</type>
                   <mapper>
@@ -191,7 +201,7 @@
               <executable>sh</executable>
               <arguments>
                 <argument>-c</argument>
-                <argument>cp -R src/package/control target/ &amp;&amp; sed -i "s/@revision@/$(src/package/revision ..)/" target/control/control</argument>
+                <argument>cp -R src/package/control target/ &amp;&amp; sed "s/@revision@/$(src/package/revision ..)/" src/package/control/control &gt;target/control/control</argument>
               </arguments>
             </configuration>
           </execution>
@@ -206,6 +216,26 @@
               <arguments>
                 <argument>${project.build.directory}/share</argument>
               </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- The JARs of Netty that we ship lack its notice. This JAR of the same release has it, with the licenses that it names. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>netty-notice</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <configuration>
+              <artifact>io.netty:netty-codec-native-quic:${netty.version}:jar:linux-x86_64</artifact>
+              <includes>META-INF/NOTICE.txt,META-INF/license/*</includes>
+              <outputDirectory>${project.build.directory}/share/doc/trestle/netty</outputDirectory>
+              <overWriteReleases>true</overWriteReleases>
             </configuration>
           </execution>
         </executions>

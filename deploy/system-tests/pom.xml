@@ -170,6 +170,10 @@
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <runOrder>reversealphabetical</runOrder>
           <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
+          <!-- Without a locale, Java can represent only ASCII in the names of files. The launcher sets the same one. -->
+          <environmentVariables>
+            <LC_ALL>C.UTF-8</LC_ALL>
+          </environmentVariables>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <!-- With a single dollar sign, Maven would replace the property with an empty string before the plugin sees it. -->

@@ -11,8 +11,10 @@ folder, and on Debian in /usr/share/common-licenses/Apache-2.0.
 THIRD-PARTY NOTICES
 
 The folder lib contains these libraries, unmodified. Their sources are published on Maven Central
-or at the given address. The license and notice files that a library provides are inside its JAR.
-A bundled Java runtime has its own notices in runtime/legal.
+or at the given address. The license and notice files that a library provides are inside its JAR,
+except those of Netty, which are in share/doc/trestle/netty (on Debian, below /usr).
+A bundled Java runtime has its own notices in runtime/legal. The container image has the licenses
+of its C library and its tools in /usr/share/doc, where the file SOURCES names their sources.
 
 <#list dependencyMap as entry>
   <#assign library = entry.getKey() licenses = entry.getValue()?join("; ")>

@@ -96,6 +96,15 @@ final class ReleaseIT {
                 "the CAs of the build machine are not shipped");
         assertTrue(Files.readString(bundle.resolve("rootfs/etc/ssl/certs/ca-certificates.crt"))
                 .contains("BEGIN CERTIFICATE"));
+        for (String file : List.of(
+                "doc/libc6/copyright",
+                "doc/tar/copyright",
+                "doc/coreutils/copyright",
+                "doc/SOURCES",
+                "common-licenses/GPL-3")) {
+            assertTrue(Files.exists(bundle.resolve("rootfs/usr/share").resolve(file)), file);
+        }
+        assertTrue(Files.exists(bundle.resolve("rootfs/opt/trestle/share/doc/trestle/netty/META-INF/NOTICE.txt")));
         // Imitate a container engine: there is no terminal, and a new volume gets the owner of its directory in the
         // image.
         Path settings = bundle.resolve("config.json");
