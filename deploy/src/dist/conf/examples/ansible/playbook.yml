@@ -1,67 +1,78 @@
-# Deploys, changes and upgrades a cluster. The nodes take turns to restart, so all hosts can run in parallel.
+# Deploys, changes, upgrades and restores a cluster. A bad change stops at the first node.
 #   ansible-playbook -i inventory.ini playbook.yml -e trestle_package=trestle_VERSION_all.deb
-- name: Run the nodes
+# An unreachable machine drops out in the first play, and the others continue.
+- name: Examine the machines
   hosts: trestle
   become: true
   gather_facts: false
   tasks:
-    # The files come before the package, so that a new node knows its cluster when it first starts.
-    - name: Create the user
-      ansible.builtin.user: {name: trestle, system: true, home: /var/lib/trestle, create_home: false, shell: /usr/sbin/nologin}
-
-    - name: Create the configuration directory
-      ansible.builtin.file: {path: /etc/trestle, state: directory, mode: "0755"}
-
-    - name: Copy the cluster's secret
-      ansible.builtin.copy: {src: secrets/cluster, dest: /etc/trestle/cluster.secret, owner: trestle, mode: "0400"}
-      diff: false
-
-    - name: Write the configuration
-      ansible.builtin.template: {src: trestle.conf.j2, dest: /etc/trestle/trestle.conf, group: trestle, mode: "0640"}
-
-    - name: Copy the package
-      ansible.builtin.copy: {src: "{{ trestle_package }}", dest: /var/cache/trestle.deb, mode: "0644"}
-
-    - name: Install or upgrade the package
-      ansible.builtin.apt: {deb: /var/cache/trestle.deb}
-
-    - name: Start the node
-      ansible.builtin.systemd: {name: trestle, state: started, enabled: true}
-
-    # Unlike a handler, this also completes an interrupted run. The node creates its socket when it starts.
-    - name: Find files that are newer than the running node
-      ansible.builtin.command: find /etc/trestle/trestle.conf /usr/lib/trestle/bin/trestle -cnewer /var/lib/trestle/admin.sock
-      register: newer
+    - name: Ask whether the node works
+      ansible.builtin.shell: "{{ trestle_works }}"
+      register: works
       changed_when: false
+      failed_when: works.rc is not defined
       check_mode: false
 
-    # If one node does not come back, the others get no slot and keep running.
-    - name: Restart the node in its turn
-      ansible.builtin.shell: trestle node restart-slot take && systemctl restart trestle
-      when: newer.stdout != ""
+    - name: Select the reachable machines
+      ansible.builtin.group_by: {key: trestle_reachable}
+      changed_when: false
+
+# These nodes come first, because the others do not restart until they work.
+- name: Start the new nodes, and repair the broken ones
+  hosts: trestle:&trestle_reachable
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - ansible.builtin.include_tasks: tasks/node.yml
+      when: works.rc != 0
+
+    - ansible.builtin.include_tasks: tasks/restore.yml
+      when: trestle_backup is defined and not ansible_check_mode
+
+    - ansible.builtin.include_tasks: tasks/wait.yml
+      when: works.rc != 0 and not ansible_check_mode
+
+- name: Change the working nodes, one at a time
+  hosts: trestle:&trestle_reachable
+  become: true
+  gather_facts: false
+  serial: 1
+  tasks:
+    - ansible.builtin.include_tasks: tasks/node.yml
+      when: works.rc == 0
+
+    - ansible.builtin.include_tasks: tasks/wait.yml
+      when: works.rc == 0 and restart is changed
 
 - name: Configure the cluster
-  hosts: trestle
+  hosts: trestle:&trestle_reachable
   become: true
   gather_facts: false
   tasks:
-    - name: Wait until all nodes are up
+    - name: Wait until the reachable nodes are up
       ansible.builtin.command: xmpp cluster status --check --json
       register: status
-      until: status.rc == 0 and (status.stdout | from_json).quorum.up >= groups.trestle | length
-      retries: 60
+      until: status.rc == 0 and (status.stdout | from_json).quorum.up >= ansible_play_hosts | length
+      retries: "{{ trestle_retries }}"
       delay: 3
       changed_when: false
-      check_mode: false
+      run_once: true
+      when: not ansible_check_mode
 
-    - name: Copy the settings and their secrets
-      ansible.builtin.copy: {src: "{{ item }}", dest: /etc/trestle/, mode: "0600", directory_mode: "0700"}
-      loop: [settings.conf, secrets]
-      diff: false
+    # The record is kept here, because it must outlive the machines.
+    - name: Record that the cluster exists
+      ansible.builtin.copy:
+        content: "The cluster of this inventory has been formed, so machines without data do not form another one.\n"
+        dest: "{{ trestle_formed_record }}"
+        mode: "0644"
+        force: false
+      delegate_to: localhost
+      vars: {ansible_become: false}
       run_once: true
 
-    - name: Apply the settings
-      ansible.builtin.command: trestle settings apply /etc/trestle/settings.conf --json
-      register: applied
-      changed_when: applied.rc == 0 and (applied.stdout | from_json).changed
-      run_once: true
+    - ansible.builtin.import_tasks: tasks/forbid-new-cluster.yml
+
+    # Only the new version can tell what it would do with the settings.
+    - ansible.builtin.include_tasks: tasks/settings.yml
+      when: inventory_hostname == ansible_play_hosts[0] and not (ansible_check_mode and package is changed)

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the Debian package on a temporary overlay of this host's file system. All writes stay in memory, and the
+ * Tests the Debian package on a temporary overlay of a minimal Debian system. All writes stay in memory, and the
  * overlay has its own network.
  */
 @Timeout(600)
@@ -38,7 +38,7 @@ final class PackageIT {
 
     @BeforeEach
     void copy() throws Exception {
-        Programs.need("dpkg", "adduser", "runuser", "openssl", "curl");
+        Programs.need("ip", "dpkg");
         Namespaces network;
         Path place = Files.createTempDirectory("trestle-it-");
         closing.add(() -> Files.delete(place));
@@ -54,7 +54,9 @@ final class PackageIT {
             return;
         }
         inside = new ArrayList<>(network.wrapper(1));
-        inside.addAll(List.of("chroot", machine.toString(), "env", "-u", "TRESTLE_JAVA_OPTS"));
+        inside.addAll(List.of("chroot", machine.toString()));
+        inside.addAll(SystemdMachines.ENVIRONMENT);
+        runInside("apt-get", "install", "default-jre-headless", "curl", "openssl");
     }
 
     @AfterEach
@@ -81,8 +83,7 @@ final class PackageIT {
                 ReleasedBuild.LAST.isAvailable() ? ReleasedBuild.LAST.debian() : present,
                 machine.resolve("released.deb"));
         Files.copy(present, machine.resolve("trestle.deb"));
-        // Java may have been installed without a package.
-        String output = runInside("dpkg", "--force-depends", "-i", "/released.deb");
+        String output = runInside("dpkg", "-i", "/released.deb");
         assertTrue(output.contains("runuser -u trestle -- trestle run"), output);
 
         Process node = start();
@@ -96,11 +97,12 @@ final class PackageIT {
         if (booted) {
             runInside("systemctl", "start", "trestle"); // The new unit stops the old node.
         }
-        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        runInside("dpkg", "-i", "/trestle.deb");
         for (String file : List.of(
                 "man/man1/xmpp.1.gz",
                 "man/man5/trestle.conf.5.gz",
                 "bash-completion/completions/xmpp",
+                "doc/trestle/netty/META-INF/NOTICE.txt",
                 "doc/trestle/how-to/install.md")) {
             assertTrue(Files.exists(machine.resolve("usr/share").resolve(file)), file);
         }
@@ -142,11 +144,12 @@ final class PackageIT {
         String installed = "/var/lib/trestle/connector.conf";
         Files.writeString(machine.resolve("connector.conf"), "trestle.connector.client-port = 5322");
         runInside("install", "-D", "-m", "600", "/connector.conf", installed);
-        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        runInside("dpkg", "-i", "/trestle.deb");
         runInside("sh", "-c", "systemctl enable --now trestle-connector || ! journalctl -u trestle-connector");
         String process = runInside("systemctl", "show", "--property=MainPID", "trestle-connector");
 
-        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        String upgrade = runInside("apt-get", "install", "--reinstall", "/trestle.deb");
+        assertTrue(upgrade.contains("Service restarts being deferred"), "needrestart has run: " + upgrade);
         runInside("sed", "-i", "s/^version=.*/version=99.0.0/", "/usr/lib/trestle/lib/build.properties");
         awaitConnectorStatus("Status:.*restart pending");
         runInside("sed", "-i", "s/5322/wrong/", installed);
@@ -164,10 +167,10 @@ final class PackageIT {
         Files.copy(ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling(".")), machine.resolve("trestle.deb"));
         assumeTrue(boot(), "systemd cannot boot in a container on this host");
         runInside("systemctl", "mask", "trestle");
-        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        runInside("dpkg", "-i", "/trestle.deb");
         Path cache = Files.createFile(machine.resolve("usr/lib/trestle/lib/node.aot"));
 
-        String output = runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
+        String output = runInside("dpkg", "-i", "/trestle.deb");
 
         assertTrue(output.contains("trestle.service is masked") && output.contains("\"trestle prepare\""), output);
         assertFalse(Files.exists(cache.resolveSibling("classes.jsa")), "no temporary node has run");
@@ -206,7 +209,7 @@ final class PackageIT {
                 "skipped: there are no release artifacts; \"mvn verify -Prelease\" builds them");
         Files.copy(plain, machine.resolve("plain.deb"));
         Files.copy(complete, machine.resolve("complete.deb"));
-        runInside("dpkg", "--force-depends", "-i", "/plain.deb");
+        runInside("dpkg", "-i", "/plain.deb");
         runInside("dpkg", "-i", "/complete.deb");
 
         Process node = start();
@@ -224,6 +227,7 @@ final class PackageIT {
 
     /** Runs the remaining commands of docs/how-to/spaces.md, and kills the bridge, which systemd must restart. */
     private void hostsASpace() throws IOException, InterruptedException {
+        runInside("sh", "-c", "systemctl mask janus && apt-get install --no-install-recommends janus");
         runInside("trestle", "bridge", "init");
         // The container has only loopback, where the default mode would not start Janus.
         runInside("sh", "-c", "echo 'trestle.bridge.media = janus' >>/var/lib/trestle/bridge.conf");
@@ -251,7 +255,6 @@ final class PackageIT {
 
     /** Exactly one Janus runs, because that of the killed bridge has ended. It has its own user and no core dumps. */
     private void janusIsIsolated() throws IOException, InterruptedException {
-        Programs.need("janus");
         String janus = runInside("sh", "-ec", """
                 for process in $(grep -lx janus /proc/[0-9]*/comm 2>/dev/null); do
                   cd "${process%/comm}"
@@ -364,9 +367,6 @@ final class PackageIT {
 
     /** Boots the overlay with systemd, like a prebuilt machine image. Returns false if that is not possible. */
     private boolean boot() throws IOException, InterruptedException {
-        // This file prevents packages from starting services. Containers have it, and so does a host while CI installs
-        // packages.
-        Files.deleteIfExists(machine.resolve("usr/sbin/policy-rc.d"));
         Path disk = Files.createDirectory(machine.resolveSibling("disk"));
         mount(disk, "--bind", machine.toString()); // A plain bind mount omits the nested mounts.
         SystemdContainer booted = SystemdContainer.boot(disk, machine.resolveSibling("boot"));
@@ -375,7 +375,7 @@ final class PackageIT {
         }
         closing.add(booted);
         inside = new ArrayList<>(booted.wrapper());
-        inside.addAll(List.of("env", "-u", "TRESTLE_JAVA_OPTS"));
+        inside.addAll(SystemdMachines.ENVIRONMENT);
         return true;
     }
 

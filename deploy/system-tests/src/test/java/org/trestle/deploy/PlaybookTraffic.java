@@ -76,6 +76,13 @@ final class PlaybookTraffic implements AutoCloseable {
         visitor.scheduleWithFixedDelay(() -> nodes.forEach(this::visit), 0, 1, TimeUnit.SECONDS);
     }
 
+    /** Verifies that a user who was created for the traffic can log in on every node. */
+    void assertLoginsWork() {
+        visited.clear();
+        nodes.forEach(this::visit);
+        assertEquals(Set.copyOf(nodes), visited, refusals::toString);
+    }
+
     private void visit(InetSocketAddress node) {
         try (RawClient client = new RawClient(new DirectTls("xmpp-client").createSocket(), "0.0.0.0", node)) {
             client.login(DOMAIN, VISITOR, PASSWORD);

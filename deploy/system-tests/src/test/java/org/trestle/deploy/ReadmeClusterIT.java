@@ -51,7 +51,7 @@ final class ReadmeClusterIT {
 
     @Test
     void theCommandsFormAClusterThatCarriesStanzasAndMedia() throws Exception {
-        Programs.need("ip", "apt", "adduser", "systemd-nspawn");
+        Programs.need("ip", "systemd-nspawn");
         network = closing.add(Namespaces.open());
         SystemdMachines machines = closing.add(new SystemdMachines(network, scratch));
         machines.bootAll();

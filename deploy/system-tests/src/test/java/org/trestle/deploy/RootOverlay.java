@@ -1,11 +1,13 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A writable copy of this host's root file system, whose changes stay in memory. */
+/** A writable copy of a minimal Debian system, whose changes stay in memory. */
 final class RootOverlay {
     private RootOverlay() {}
 
@@ -18,9 +20,18 @@ final class RootOverlay {
             Files.createDirectory(place.resolve(folder));
         }
         Path root = place.resolve("machine");
-        String layers = "lowerdir=/,upperdir=" + place.resolve("new") + ",workdir=" + place.resolve("work");
+        String layers =
+                "lowerdir=" + image() + ",upperdir=" + place.resolve("new") + ",workdir=" + place.resolve("work");
         Shell.run("mount", "-t", "overlay", "overlay", "-o", layers, root.toString());
         closing.add(() -> Shell.run("umount", "--lazy", root.toString()));
         return root;
+    }
+
+    /** Returns the directory of the system. The first call on a host downloads and builds it. */
+    private static String image() throws IOException, InterruptedException {
+        Programs.need("debootstrap");
+        Shell.Result built = Shell.tryRun("system-tests/src/test/sh/machine-image");
+        assertEquals(0, built.exit(), built.text());
+        return built.text().lines().reduce((earlier, later) -> later).orElseThrow();
     }
 }

@@ -10,9 +10,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Three machines with systemd and Docker's bridge, each on its own copy of this host's files. */
+/** Three minimal Debian machines with systemd, needrestart and Docker's bridge, and without Java. */
 final class SystemdMachines implements AutoCloseable {
     static final List<Integer> ALL = List.of(1, 2, 3);
+
+    /** The command prefix that keeps the variables of this host out of a machine. */
+    static final List<String> ENVIRONMENT =
+            List.of("env", "-i", "-C", "/", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive");
 
     private record Machine(Path root, SystemdContainer container) {}
 
@@ -34,28 +38,25 @@ final class SystemdMachines implements AutoCloseable {
         }
     }
 
-    /** Kills a machine's node without warning, and boots an empty machine with the same name and address. */
-    void wipe(int node) throws IOException, InterruptedException {
+    /** Kills a machine's node without warning, and discards the machine. */
+    void destroy(int node) throws IOException, InterruptedException {
         run(node, "systemctl kill --signal=KILL trestle");
+        machines.remove(node);
         resources.remove(node).close();
-        boot(node);
     }
 
-    private void boot(int node) throws IOException, InterruptedException {
+    boolean exists(int node) {
+        return machines.containsKey(node);
+    }
+
+    /** Boots an empty machine, with the name and address that belong to this number. */
+    void boot(int node) throws IOException, InterruptedException {
         String name = "node" + node;
         TestResources closing = new TestResources();
         resources.put(node, closing);
         Path root = RootOverlay.mount(Files.createTempDirectory(scratch, name), closing);
-        Map<String, String> files = Map.of(
-                "hostname", name + "\n",
-                "hosts", "127.0.0.1 localhost\n127.0.1.1 " + name + "\n",
-                "resolv.conf", "nameserver 127.0.0.1\n");
-        for (Map.Entry<String, String> file : files.entrySet()) {
-            Path path = root.resolve("etc").resolve(file.getKey());
-            Files.deleteIfExists(path); // It may be a link to a file of this host.
-            Files.writeString(path, file.getValue());
-        }
-        Files.deleteIfExists(root.resolve("usr/sbin/policy-rc.d")); // It would keep the package from starting the node.
+        Files.writeString(root.resolve("etc/hostname"), name + "\n");
+        Files.writeString(root.resolve("etc/hosts"), "127.0.0.1 localhost\n127.0.1.1 " + name + "\n");
         SystemdContainer container = SystemdContainer.boot(root, scratch.resolve(name + ".log"), network.path(node));
         assumeTrue(container != null, "systemd does not start in a container here");
         machines.put(node, new Machine(root, closing.add(container)));
@@ -66,10 +67,16 @@ final class SystemdMachines implements AutoCloseable {
         Files.copy(file, machines.get(node).root().resolve(file.getFileName()));
     }
 
+    /** Copies a file out of the machine's root directory. */
+    Path fetch(int node, String name) throws IOException {
+        return Files.copy(machines.get(node).root().resolve(name), scratch.resolve(name));
+    }
+
     /** Returns the command prefix that runs one more argument as a shell command on the machine. */
     List<String> shell(int node) {
         List<String> words = new ArrayList<>(machines.get(node).container().wrapper());
-        words.addAll(List.of("env", "-i", "-C", "/", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "sh", "-c"));
+        words.addAll(ENVIRONMENT);
+        words.addAll(List.of("sh", "-c"));
         return words;
     }
 

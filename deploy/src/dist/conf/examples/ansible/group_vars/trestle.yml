@@ -1,0 +1,8 @@
+# How often the playbook asks a node whether it works, at intervals of 3 s.
+trestle_retries: 60
+
+# This file exists once the cluster has been formed.
+trestle_formed_record: "{{ inventory_file }}.formed"
+
+# This command succeeds if the node serves, and has lost no service in its last restart.
+trestle_works: "xmpp cluster status --check && ! trestle node restart-slot status --json | grep incompleteHere"
