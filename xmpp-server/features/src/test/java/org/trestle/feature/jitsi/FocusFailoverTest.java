@@ -178,6 +178,21 @@ final class FocusFailoverTest {
     }
 
     @Test
+    void aRequestThatTheFormerFocusHasIgnoredGetsAnError() throws Exception {
+        received(meet.focus);
+        bob.send(ping("ignored"));
+        meet.focus.expectIq(Iq.Type.GET, "ignored");
+        join(failOver(), ROOM, "focus");
+        pass(3);
+        assertEquals(
+                List.of(FOCUS + " ignored"),
+                received(bob).stream()
+                        .filter(Stanza::isError)
+                        .map(each -> each.from() + " " + each.id())
+                        .toList());
+    }
+
+    @Test
     void theSuccessorCanAnswerARequestThatWasInFlight() throws Exception {
         failOver()
                 .send(ping("early")
