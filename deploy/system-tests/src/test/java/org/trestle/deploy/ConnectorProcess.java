@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -68,11 +69,18 @@ final class ConnectorProcess implements AutoCloseable {
 
     /** Starts the process, and waits until its ports are open. */
     void start() throws IOException {
-        process = new ProcessBuilder(
-                        NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
-                        "connector",
-                        "--config",
-                        config().toString())
+        start(List.of());
+    }
+
+    /** @param wrapper the command prefix that selects the machine */
+    void start(List<String> wrapper) throws IOException {
+        List<String> command = new ArrayList<>(wrapper);
+        command.addAll(List.of(
+                NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
+                "connector",
+                "--config",
+                config().toString()));
+        process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
