@@ -144,6 +144,7 @@ final class Faults {
         cluster.onLost((node, index) -> {
             world.trace(() -> "entry " + index + " declares " + node + " lost");
             lost.add(node);
+            checkLeaseHasEnded(node);
             if (!stopping.contains(node)) {
                 history.record("operator", node, EventType.FAILS);
             }
@@ -537,6 +538,13 @@ final class Faults {
         boolean isOneSite = serving.equals(Set.copyOf(one)) || serving.equals(Set.copyOf(other));
         if (!isOneSite || !Collections.disjoint(serving, lost)) {
             world.fail("OneSiteServesRule: without their link, " + serving + " serve, and " + lost + " were lost");
+        }
+    }
+
+    /** A second fault can delay a heartbeat to a mute node by more than the lease's margin, which prolongs its lease. */
+    private void checkLeaseHasEnded(SimNode declaredLost) {
+        if (faultsInEpisode == 1 && declaredLost.hasValidLease()) {
+            world.fail("LeaseRule: " + declaredLost + " is declared lost while it has a lease");
         }
     }
 

@@ -166,9 +166,7 @@ public final class SimCluster implements RemoteServerDialer {
 
     void lost(NodeId id, long index) {
         if (losses.add(index)) {
-            if (node(id).hasValidLease()) {
-                world.fail("LeaseRule: entry " + index + " declares " + node(id) + " lost while it has a lease");
-            }
+
             failed(node(id));
             lossListeners.forEach(listener -> listener.accept(node(id), index));
         }

@@ -317,7 +317,7 @@ public final class SimNode {
         return used;
     }
 
-    boolean hasValidLease() {
+    public boolean hasValidLease() {
         boolean[] isValid = {false};
         host.control().runNow(() -> isValid[0] = !host.isDead() && member.hasValidLease());
         return isValid[0];
