@@ -10,6 +10,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.trestle.deploy.simulation.cluster.Engine;
+import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.loader.Defect;
 
 /** Runs the delivery simulation, for fixed seeds, and checks that it is reproducible and can fail. */
@@ -45,7 +46,7 @@ class DeliverySimulationTest {
 
     @Test
     void aSeedReplaysExactlyWhateverRanBefore() throws ReflectiveOperationException {
-        assertEquals(Engine.PRODUCTION, Engine.of(REPLAYED_SEEDS));
+        assertEquals(Engine.PRODUCTION, Engine.of(REPLAYED_SEEDS, Layout.unlabeled(3)));
         assertReplays(simulator, REPLAYED_SEEDS);
     }
 

@@ -49,7 +49,7 @@ final class Scenario {
         public Outcome run(long seed, String defect, @Nullable Consumer<String> trace) {
             World world = World.begin(seed, trace, defect);
             Patches.reset();
-            Scenario scenario = new Scenario(world, Theme.of(seed), Engine.of(seed));
+            Scenario scenario = new Scenario(world, seed);
             try (world) {
                 scenario.run();
             } catch (RuntimeException failure) {
@@ -79,18 +79,15 @@ final class Scenario {
     private final List<String> injected = new ArrayList<>();
     private final Map<String, Integer> excuses = new TreeMap<>();
 
-    private Scenario(World world, Theme theme, Engine engine) {
-        this.theme = theme;
+    private Scenario(World world, long seed) {
+        this.theme = Theme.of(seed);
         this.world = world;
         this.history = new History(world);
-        this.cluster = new SimCluster(
-                world,
-                "trestle.test",
-                "node",
-                world.chance(theme.sitesPercent())
-                        ? Layout.twoSites(world)
-                        : Layout.unlabeled(world.chance(20) ? 5 : 3),
-                engine);
+        Layout layout = world.chance(theme.sitesPercent())
+                ? Layout.twoSites(world)
+                : Layout.unlabeled(world.chance(20) ? 5 : 3);
+        Engine engine = Engine.of(seed, layout);
+        this.cluster = new SimCluster(world, "trestle.test", "node", layout, engine);
         injected.add(engine + "_ENGINE");
     }
 

@@ -13,12 +13,15 @@ public enum Engine {
 
     private static final int FIRST_SEED = 3;
 
-    /** Returns the engine of a seed, unless the system property {@code trestle.engine} names one. */
-    public static Engine of(long seed) {
+    /**
+     * Returns the engine of a seed, unless the system property {@code trestle.engine} names one. Between sites, the stand-in
+     * would commit far less than a real node, so those seeds always get the production engine.
+     */
+    public static Engine of(long seed, Layout layout) {
         String chosen = System.getProperty("trestle.engine");
         if (chosen != null) {
             return valueOf(chosen);
         }
-        return seed % PERIOD == FIRST_SEED ? PRODUCTION : STAND_IN;
+        return layout.hasSites() || seed % PERIOD == FIRST_SEED ? PRODUCTION : STAND_IN;
     }
 }
