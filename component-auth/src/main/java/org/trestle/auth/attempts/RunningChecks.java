@@ -36,28 +36,30 @@ final class RunningChecks {
      * Completes with true when {@code tryAcquire} has succeeded, and with false if it fails while no check is running. Fails if too
      * many logins are waiting.
      */
-    synchronized CompletionStage<Boolean> start(String pair, BooleanSupplier tryAcquire) {
-        if (tryAcquire.getAsBoolean()) {
-            byPair.computeIfAbsent(pair, absent -> new Checks()).running++;
-            return CompletableFuture.completedFuture(true);
+    CompletionStage<Boolean> start(String pair, BooleanSupplier tryAcquire) {
+        synchronized (byPair) {
+            if (tryAcquire.getAsBoolean()) {
+                byPair.computeIfAbsent(pair, absent -> new Checks()).running++;
+                return CompletableFuture.completedFuture(true);
+            }
+            Checks checks = byPair.get(pair);
+            if (checks == null) {
+                return CompletableFuture.completedFuture(false);
+            }
+            if (checks.waiters.size() >= MAX_WAITING_PER_PAIR || waiting >= MAX_WAITING) {
+                return CompletableFuture.failedFuture(new RejectedExecutionException("too many logins are waiting"));
+            }
+            Waiter waiter = new Waiter(tryAcquire, new CompletableFuture<>());
+            checks.waiters.add(waiter);
+            waiting++;
+            return waiter.acquired;
         }
-        Checks checks = byPair.get(pair);
-        if (checks == null) {
-            return CompletableFuture.completedFuture(false);
-        }
-        if (checks.waiters.size() >= MAX_WAITING_PER_PAIR || waiting >= MAX_WAITING) {
-            return CompletableFuture.failedFuture(new RejectedExecutionException("too many logins are waiting"));
-        }
-        Waiter waiter = new Waiter(tryAcquire, new CompletableFuture<>());
-        checks.waiters.add(waiter);
-        waiting++;
-        return waiter.acquired;
     }
 
     /** Ends a check whose result has been counted, and continues the waiting logins on this thread. */
     void finish(String pair) {
         Checks checks;
-        synchronized (this) {
+        synchronized (byPair) {
             checks = Objects.requireNonNull(byPair.get(pair));
             checks.running--;
             if (checks.releasing) {
@@ -70,19 +72,21 @@ final class RunningChecks {
         }
     }
 
-    private synchronized @Nullable Runnable next(String pair, Checks checks) {
-        Waiter first = checks.waiters.peek();
-        boolean acquired = first != null && first.tryAcquire.getAsBoolean();
-        if (first == null || (!acquired && checks.running > 0)) {
-            checks.releasing = false;
-            if (checks.running == 0) {
-                byPair.remove(pair);
+    private @Nullable Runnable next(String pair, Checks checks) {
+        synchronized (byPair) {
+            Waiter first = checks.waiters.peek();
+            boolean acquired = first != null && first.tryAcquire.getAsBoolean();
+            if (first == null || (!acquired && checks.running > 0)) {
+                checks.releasing = false;
+                if (checks.running == 0) {
+                    byPair.remove(pair);
+                }
+                return null;
             }
-            return null;
+            checks.waiters.remove();
+            waiting--;
+            checks.running += acquired ? 1 : 0;
+            return () -> first.acquired.complete(acquired);
         }
-        checks.waiters.remove();
-        waiting--;
-        checks.running += acquired ? 1 : 0;
-        return () -> first.acquired.complete(acquired);
     }
 }
