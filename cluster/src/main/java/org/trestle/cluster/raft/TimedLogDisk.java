@@ -35,6 +35,7 @@ final class TimedLogDisk implements LogDisk {
 
     private final LogDisk disk;
     private final LongSupplier clock;
+    private final Object lock = new Object();
     private final Deque<Flush> recent = new ArrayDeque<>();
     private long recentNanos;
     private long count;
@@ -63,26 +64,32 @@ final class TimedLogDisk implements LogDisk {
         return result;
     }
 
-    private synchronized void finished(Flush flush, long nanos) {
-        flush.nanos = nanos;
-        count++;
-        recent.add(flush);
-        recentNanos += nanos;
-        while (recent.size() > MIN_FLUSHES && flush.startedAt + nanos - recent.element().startedAt > PERIOD_NANOS) {
-            recentNanos -= recent.remove().nanos;
+    private void finished(Flush flush, long nanos) {
+        synchronized (lock) {
+            flush.nanos = nanos;
+            count++;
+            recent.add(flush);
+            recentNanos += nanos;
+            while (recent.size() > MIN_FLUSHES && flush.startedAt + nanos - recent.element().startedAt > PERIOD_NANOS) {
+                recentNanos -= recent.remove().nanos;
+            }
         }
     }
 
     /** Returns the number of flushes that have ever finished. */
-    synchronized long count() {
-        return count;
+    long count() {
+        synchronized (lock) {
+            return count;
+        }
     }
 
     /** Returns the mean time of the recent flushes, or the time of the latest or running one if that is long. */
-    synchronized long flushNanos() {
-        long mean = recentNanos / Math.max(1, recent.size());
-        long latest = Math.max(runningNanos(), recent.isEmpty() ? 0 : recent.getLast().nanos);
-        return latest < LONG_FLUSH_NANOS ? mean : Math.max(mean, latest);
+    long flushNanos() {
+        synchronized (lock) {
+            long mean = recentNanos / Math.max(1, recent.size());
+            long latest = Math.max(runningNanos(), recent.isEmpty() ? 0 : recent.getLast().nanos);
+            return latest < LONG_FLUSH_NANOS ? mean : Math.max(mean, latest);
+        }
     }
 
     /** Returns for how long a flush has been running, or 0 if none is. */
