@@ -4,10 +4,15 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.sm.InboundAckTracker;
 import org.trestle.xmpp.sm.ResumableStream;
 
 /** Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe. */
@@ -17,12 +22,17 @@ final class HandoverStates {
 
     private static final int BUDGET_DIVISOR = 8;
 
+    /** A node that cannot commit must not keep its sessions from moving. */
+    private static final int COMMIT_WAIT_MILLIS = 1500;
+
     private final MigratedSessionStateCache cache;
     private final FailoverRouting router;
+    private final Cluster cluster;
 
     /** @param replicaBytes the limit of all replicas, a share of which may be kept after it has been fetched */
-    HandoverStates(FailoverRouting router, Timers timers, long replicaBytes) {
+    HandoverStates(Cluster cluster, FailoverRouting router, Timers timers, long replicaBytes) {
         this.router = router;
+        this.cluster = cluster;
         this.cache = new MigratedSessionStateCache(timers, RETENTION, replicaBytes / BUDGET_DIVISOR);
     }
 
@@ -41,12 +51,16 @@ final class HandoverStates {
      * @param committed the sequence number of the client's last room message in the log before the move
      */
     void provide(String moveId, SessionReplica replica, int committed) {
+        cache.state(moveId).complete(encode(replica, committed));
+    }
+
+    private static byte[] encode(SessionReplica replica, int committed) {
         ByteBuf out = Unpooled.buffer(512);
         synchronized (replica) {
             replica.committed(committed);
             replica.writeForHandover(out);
         }
-        cache.state(moveId).complete(ByteBufUtil.getBytes(out));
+        return ByteBufUtil.getBytes(out);
     }
 
     /** Provides the state of a local session, and closes it. Runs on the session's event loop. */
@@ -59,9 +73,21 @@ final class HandoverStates {
         SessionReplica replica = SessionReplicaConverter.capture(session, router);
         // The new node reports this count at once. If both nodes then fail with their site, the client
         // resumes from this node's replica, whose count must not be lower.
-        replica.handled(ResumableStream.of(session).inbound().safe());
+        InboundAckTracker inbound = ResumableStream.of(session).inbound();
+        replica.handled(inbound.safe());
         session.lifecycle().closeAfterMigration();
-        provide(moveId, replica, committed);
+        byte[] state = encode(replica, committed);
+        CompletableFuture<byte[]> provided = cache.state(moveId);
+        if (inbound.journal() != null && inbound.hasPendingCommits()) {
+            // The client may not resend the stanzas that are being committed, and its next ones must not overtake them.
+            Tables tables = cluster.tables();
+            tables.barrier()
+                    .thenCompose(done -> tables.awaitAppliedEverywhere())
+                    .whenComplete((applied, failure) -> provided.complete(state));
+            session.loop().schedule(() -> provided.complete(state), COMMIT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        } else {
+            provided.complete(state);
+        }
     }
 
     void refuse(String moveId) {

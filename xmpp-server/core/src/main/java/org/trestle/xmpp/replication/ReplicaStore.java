@@ -115,7 +115,7 @@ final class ReplicaStore implements SessionReplicas {
         this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
         this.expected = new ExpectedReplicas(budget, priorities, timers);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
-        this.handovers = new HandoverStates(router, timers, budget.limit());
+        this.handovers = new HandoverStates(cluster, router, timers, budget.limit());
         this.lost = new LostNodes(cluster);
     }
 

@@ -247,6 +247,10 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return settled;
     }
 
+    public boolean hasPendingCommits() {
+        return !pendingCommits.isEmpty();
+    }
+
     /** Returns whether no request of the client awaits its answer. */
     boolean isIdle() {
         return requests.isEmpty();
