@@ -21,8 +21,8 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.feature.FeatureServices;
 
@@ -139,7 +139,7 @@ final class ComponentRemovalNotifier implements RoomListener {
         String connection = active == null ? "" : active.connection();
         removal.ticks = connection.equals(removal.connection) ? removal.ticks + 1 : 1;
         removal.connection = connection;
-        Endpoint here =
+        ConnectedPeer here =
                 removal.ticks == NOTICE_DELAY_TICKS ? services.endpoints().get(connection) : null;
         if (here != null) {
             here.runLater(() -> sendUnlessJoined(here, membership, removal.occupant));
@@ -148,7 +148,7 @@ final class ComponentRemovalNotifier implements RoomListener {
     }
 
     /** Runs on the connection's event loop, so the stanzas of a later join follow the notice. */
-    private void sendUnlessJoined(Endpoint connection, Membership membership, FullJid occupant) {
+    private void sendUnlessJoined(ConnectedPeer connection, Membership membership, FullJid occupant) {
         LiveRoom live = store.at(membership.room);
         if (live.occupants().stream().noneMatch(each -> each.jid().equals(membership.user))) {
             Room room = live.room();
