@@ -1,5 +1,6 @@
 package org.trestle.deploy.simulation.loader;
 
+import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.protocol.CommandRequest;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -60,6 +61,12 @@ public final class Patches {
     private static final List<SimHost> LOSING_COMMANDS = new ArrayList<>();
 
     private static final List<Patch> ALL = List.of(
+            // The original includes the identity of a class, and determines the order in which a candidate asks for
+            // votes.
+            always(
+                    "DefaultRaftMember",
+                    "hashCode",
+                    member -> ((RaftMember) member).memberId().id().hashCode()),
             always("ThreadModel$1", "factory", logger -> HostedThreadContext.factory()),
             new Patch(
                     "RaftMessageSender",
