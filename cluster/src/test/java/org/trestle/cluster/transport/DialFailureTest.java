@@ -31,10 +31,10 @@ final class DialFailureTest {
     }
 
     @Test
-    void aCertificateOfAnotherCaIsUntrusted() throws Exception {
+    void aCertificateOfAnotherClusterIsRecognized() throws Exception {
         Mesh other = new Mesh();
         try {
-            assertEquals(DialFailure.UNTRUSTED, dial(other.open(B)));
+            assertEquals(DialFailure.OTHER_CLUSTER, dial(other.open(B)));
         } finally {
             other.close();
         }
