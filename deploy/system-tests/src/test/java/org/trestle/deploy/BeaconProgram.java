@@ -1,0 +1,56 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A small component in each of three libraries. It answers pings, and connects again a second after its stream has ended. While it
+ * is online, it sends a user five headlines per second, with its machine's number and the time at which it came online. Its arguments
+ * are the connector's port, its domain, the user and that number, and its secret is in the variable SECRET.
+ */
+enum BeaconProgram {
+    SLIXMPP,
+    XMPPJS,
+    GLOOX;
+
+    private static final Path SOURCES = Path.of("system-tests/src/test").toAbsolutePath();
+
+    String bridge() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    String domain() {
+        return bridge() + "." + TestCluster.DOMAIN;
+    }
+
+    /** Skips the test if a library is missing, and compiles the C++ program into this directory. */
+    static void prepare(Path directory) throws IOException, InterruptedException {
+        Programs.needPythonModule("slixmpp");
+        Programs.need("node", "g++");
+        assumeTrue(Files.isDirectory(Path.of("/usr/include/gloox")), "skipped: libgloox-dev is not installed");
+        assumeTrue(
+                Files.isDirectory(SOURCES.resolve("javascript/node_modules/@xmpp/component")),
+                "skipped: @xmpp/component is not installed (npm ci in deploy/system-tests/src/test/javascript)");
+        Shell.run(
+                "g++",
+                SOURCES.resolve("cpp/beacon.cpp").toString(),
+                "-o",
+                directory.resolve("beacon").toString(),
+                "-lgloox");
+    }
+
+    List<String> command(Path directory) {
+        return switch (this) {
+            case SLIXMPP ->
+                List.of(Programs.PYTHON, SOURCES.resolve("python/beacon.py").toString());
+            case XMPPJS ->
+                List.of("node", SOURCES.resolve("javascript/beacon.mjs").toString());
+            case GLOOX -> List.of(directory.resolve("beacon").toString());
+        };
+    }
+}
