@@ -123,6 +123,7 @@ final class SilentStandbyTest {
         String bobs = bob.enable(true, 0);
         cluster.node(1).client("carol", "c");
         cluster.node(2).keepsDeliveredFrames = true;
+        cluster.node(2).marksDeliveredFrames = true; // Bob's message is acknowledged, so he will not resend it.
         bob.chat(alice.jid, "1");
         cluster.settle();
         cluster.nodes.forEach(each -> each.serve(false));

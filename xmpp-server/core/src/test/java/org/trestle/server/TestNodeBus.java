@@ -57,6 +57,9 @@ abstract class TestNodeBus implements NodeBus {
      */
     volatile boolean keepsDeliveredFrames;
 
+    /** Whether those frames are marked as acknowledged, as the real bus marks every frame that a barrier has covered. */
+    volatile boolean marksDeliveredFrames;
+
     /** Selects the outgoing frames that are silently dropped. */
     volatile Predicate<ByteBuf> dropsFrames = frame -> false;
 
@@ -284,7 +287,8 @@ abstract class TestNodeBus implements NodeBus {
             return SendResult.UNREACHABLE;
         }
         if (keepsDeliveredFrames) {
-            unacknowledged.add(returned(node, frame.copy()));
+            ReturnedFrame kept = returned(node, frame.copy());
+            unacknowledged.add(new ReturnedFrame(node, kept.frame(), kept.at(), kept.position(), marksDeliveredFrames));
         } else if (!target.processable.isDone()) {
             keepUntil(target.processable, returned(node, frame.copy()));
         }
