@@ -1,5 +1,7 @@
 package org.trestle.xmpp.component;
 
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +13,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.NodeReplicationStatus;
 import org.trestle.xmpp.endpoint.PendingCommits;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 
 /**
  * Numbers the stanzas that a component sends over one connection.
@@ -34,6 +37,7 @@ final class ComponentStanzaAckCounter {
     private int count;
     private int requests;
     private boolean isResending;
+    private boolean mayHaveUsedLog;
 
     ComponentStanzaAckCounter(Endpoint connection, NodeReplicationStatus replication) {
         this.connection = connection;
@@ -61,6 +65,7 @@ final class ComponentStanzaAckCounter {
 
     /** Defers the acknowledgement of the stanza being handled until {@code written} completes. */
     void deferAckUntil(CompletionStage<?> written) {
+        mayHaveUsedLog = true;
         pendingCommits.add(count, written, connection::onLoop);
     }
 
@@ -93,8 +98,22 @@ final class ComponentStanzaAckCounter {
         // Answer only after the other nodes have acknowledged this node's traffic twice in succession. The first
         // acknowledgement shows that the component's stanzas have reached their recipients' event loops. Delivering
         // them changes the recipients' sessions, and the second shows that these changes have been replicated.
-        pendingCommits.whenSettled(() ->
-                replication.whenSafe(connection, () -> replication.whenSafe(connection, () -> answer(request))));
+        boolean awaitsLog = mayHaveUsedLog && connection.resendsUnacknowledged();
+        mayHaveUsedLog = false;
+        pendingCommits.whenSettled(() -> {
+            CompletionStage<?> applied = awaitsLog ? awaitLogDeliveries() : CompletableFuture.completedFuture(null);
+            Runnable answer = () -> applied.whenComplete((done, failure) -> connection.onLoop(() -> answer(request)));
+            replication.whenSafe(connection, () -> replication.whenSafe(connection, answer));
+        });
+    }
+
+    /**
+     * A connector changes its node without a commit. Its next direct stanza would overtake an acknowledged one in the
+     * log that the new node has not applied. Members that keep lagging are not awaited.
+     */
+    private CompletionStage<?> awaitLogDeliveries() {
+        DeliveryPaths paths = connection.context().router().paths();
+        return paths.awaitLogDeliveries(paths.appliedIndex(), List.of());
     }
 
     private static @Nullable String attribute(@Nullable Element element, String name, Pattern form) {
