@@ -54,6 +54,7 @@ final class SharedMechanismRules {
             "cluster.raft.(MembershipChange|LightweightHeartbeats)",
             // Programs that are no members, and commands that run without a node.
             "(edge|bridge|turn)\\..*|node.TurnMain|operations.diagnostics.doctor.StartupDiagnosis",
+            "node.(ConfigurationCheck|DataMain)",
             // Checks of what another program would accept now, and the Date header.
             "feature.reachability.(ServerCertificateTrustCheck|probe\\..*)",
             "operations.diagnostics.probe.ComponentPortProbe|net.RemoteServerTrustManager|net.http.ResponseWriter",

@@ -109,7 +109,12 @@ final class SessionReplicaConverter {
         session.continueOrderAfterMove();
         // Enabling the stream sends the first snapshot, which must have the senders.
         context.failover().restorePresenceSenders(session, replica.presenceSenders());
-        context.failover().restoreOpenRequests(session);
+        context.failover()
+                .restoreOpenRequests(
+                        session,
+                        stream.unacknowledged().all().stream()
+                                .map(each -> each.stanza())
+                                .toList());
         stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), clientCount != null);
 
         context.broadcasts().continueAfterMove(session);

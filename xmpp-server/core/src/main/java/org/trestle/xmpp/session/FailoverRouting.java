@@ -51,8 +51,12 @@ public interface FailoverRouting {
      */
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known);
 
-    /** Continues to watch the unanswered requests of a session whose attributes and queue have been restored. */
-    void restoreOpenRequests(ClientSession session);
+    /**
+     * Continues to watch the unanswered requests of a session whose attributes have been restored.
+     *
+     * @param queued its unacknowledged stanzas, which include the answers that have arrived before its state
+     */
+    void restoreOpenRequests(ClientSession session, List<Stanza> queued);
 
     /**
      * Reroutes a stanza that an ended session did not acknowledge, as if the session had ended before the stanza was

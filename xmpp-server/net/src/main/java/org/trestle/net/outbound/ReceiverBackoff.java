@@ -16,6 +16,7 @@ public final class ReceiverBackoff {
     private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(3), Duration.ofMinutes(1));
     private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
 
+    private final Object lock = new Object();
     private final Timers timers;
     private @Nullable Throwable failure;
     private int failures;
@@ -26,24 +27,30 @@ public final class ReceiverBackoff {
     }
 
     /** Returns the failure because of which the queue is paused, or null if it may send. */
-    public synchronized @Nullable Throwable cause() {
-        return timers.nanos() - endNanos < 0 ? failure : null;
+    public @Nullable Throwable cause() {
+        synchronized (lock) {
+            return timers.nanos() - endNanos < 0 ? failure : null;
+        }
     }
 
-    public synchronized void failed(Throwable cause) {
-        Duration requested = FailureCauses.cause(cause) instanceof WebhookRefusedException refused
-                ? refused.retryAfter()
-                : Duration.ZERO;
-        failure = cause;
-        endNanos = timers.nanos()
-                + Math.max(
-                        BACKOFF.pause(failures++).toNanos(),
-                        Collections.min(List.of(requested, MAX_RETRY_AFTER)).toNanos());
+    public void failed(Throwable cause) {
+        synchronized (lock) {
+            Duration requested = FailureCauses.cause(cause) instanceof WebhookRefusedException refused
+                    ? refused.retryAfter()
+                    : Duration.ZERO;
+            failure = cause;
+            endNanos = timers.nanos()
+                    + Math.max(
+                            BACKOFF.pause(failures++).toNanos(),
+                            Collections.min(List.of(requested, MAX_RETRY_AFTER)).toNanos());
+        }
     }
 
     /** Forgets the failures, after a delivery or for another receiver. */
-    public synchronized void reset() {
-        failure = null;
-        failures = 0;
+    public void reset() {
+        synchronized (lock) {
+            failure = null;
+            failures = 0;
+        }
     }
 }

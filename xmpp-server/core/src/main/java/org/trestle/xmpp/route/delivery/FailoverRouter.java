@@ -89,8 +89,8 @@ public final class FailoverRouter implements FailoverRouting {
     }
 
     @Override
-    public void restoreOpenRequests(ClientSession session) {
-        requests.restore(session);
+    public void restoreOpenRequests(ClientSession session, List<Stanza> queued) {
+        requests.restore(session, queued);
     }
 
     @Override

@@ -30,7 +30,6 @@ import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.sm.ResumableStream;
 
 /**
  * Returns an error for each IQ request that the holder of a lease has received, and has not answered when its lease ends (RFC 6120
@@ -196,7 +195,7 @@ public final class OpenRequestTracker {
     }
 
     /** Continues the records of a session that has moved to this node. Runs on its event loop. */
-    void restore(ClientSession session) {
+    void restore(ClientSession session, List<Stanza> queued) {
         Requester ofEarlierStay = byAudience.get(session.audience());
         if (ofEarlierStay != null) {
             ofEarlierStay.discard();
@@ -205,8 +204,7 @@ public final class OpenRequestTracker {
             OpenRequest request = OpenRequest.decode(text);
             requesterOf(session).add(request, null, Priority.RESERVED);
         }
-        // These include the answers that have arrived before the session's state.
-        ResumableStream.of(session).unacknowledged().all().forEach(each -> onDelivery(each.stanza(), session));
+        queued.forEach(each -> onDelivery(each, session));
     }
 
     /** Returns the errors that are due. Called about once a second. */

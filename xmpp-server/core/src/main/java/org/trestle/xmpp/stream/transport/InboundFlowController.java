@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream.transport;
 
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -330,7 +331,7 @@ public final class InboundFlowController {
             return;
         }
         synchronized (EVICTION_LINES) {
-            if (EVICTION_LINES.tryAcquire(System.currentTimeMillis())) {
+            if (EVICTION_LINES.tryAcquire(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()))) {
                 LOG.warn(
                         "discarded the unacknowledged input of peer={} and of {} others: the budget input-buffers is exhausted; raise trestle.budgets.input-buffers",
                         connection.peer(),

@@ -44,6 +44,7 @@ public final class AlarmNotifier implements AutoCloseable {
     /** The mail server, the webhook and the disk must not delay each other. */
     private static final int THREADS = 3;
 
+    private final Object lock = new Object();
     private final NotificationConfig config;
     private final BackgroundTaskHealth recording;
     private final String node;
@@ -125,17 +126,19 @@ public final class AlarmNotifier implements AutoCloseable {
         }
     }
 
-    private synchronized void poll() {
-        if (closed) {
-            return;
+    private void poll() {
+        synchronized (lock) {
+            if (closed) {
+                return;
+            }
+            Map<String, ActiveAlarm> active = new LinkedHashMap<>();
+            alarms.active().forEach(each -> active.put(each.id(), each));
+            reportQuorum(active.values());
+            if (cluster.serving()) {
+                reportAlarms(active);
+            }
+            queues.forEach(NotificationQueue::flush);
         }
-        Map<String, ActiveAlarm> active = new LinkedHashMap<>();
-        alarms.active().forEach(each -> active.put(each.id(), each));
-        reportQuorum(active.values());
-        if (cluster.serving()) {
-            reportAlarms(active);
-        }
-        queues.forEach(NotificationQueue::flush);
     }
 
     private void reportAlarms(Map<String, ActiveAlarm> active) {
@@ -199,19 +202,21 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     /** Queues the notification that the alarm's row calls for, unless this process has already done so. */
-    private synchronized void enqueueOnce(String id) {
-        Row row = cluster.tables().get(TABLE, id);
-        if (closed || row == null || !owns(id) || Objects.equals(queued.put(id, row.version()), row.version())) {
-            return;
-        }
-        ReportedAlarm reported = ReportedAlarm.decode(row);
-        if (reported.phase() != Phase.DELIVERED) {
-            enqueue(
-                    reported.phase() == Phase.SENDING_END
-                            ? AlarmNotification.Event.ENDED
-                            : AlarmNotification.Event.BEGAN,
-                    id,
-                    reported.alarm());
+    private void enqueueOnce(String id) {
+        synchronized (lock) {
+            Row row = cluster.tables().get(TABLE, id);
+            if (closed || row == null || !owns(id) || Objects.equals(queued.put(id, row.version()), row.version())) {
+                return;
+            }
+            ReportedAlarm reported = ReportedAlarm.decode(row);
+            if (reported.phase() != Phase.DELIVERED) {
+                enqueue(
+                        reported.phase() == Phase.SENDING_END
+                                ? AlarmNotification.Event.ENDED
+                                : AlarmNotification.Event.BEGAN,
+                        id,
+                        reported.alarm());
+            }
         }
     }
 
@@ -305,10 +310,12 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        closed = true;
-        if (thread instanceof ExecutorService service) {
-            service.shutdownNow();
+    public void close() {
+        synchronized (lock) {
+            closed = true;
+            if (thread instanceof ExecutorService service) {
+                service.shutdownNow();
+            }
         }
     }
 }

@@ -31,6 +31,7 @@ final class NotificationQueue {
     /** @param remainder the recipients who still lack a mail that others have, or null if nobody has it */
     private record Entry(AlarmNotification notice, @Nullable NotificationChannel remainder) {}
 
+    private final Object lock = new Object();
     private final NotificationChannel channel;
     private final int perHour;
     private final Timers timers;
@@ -58,15 +59,17 @@ final class NotificationQueue {
     }
 
     /** Appends a notification. At most one earlier one about its alarm stays, and none while the limit is reached. */
-    synchronized void add(AlarmNotification notice) {
-        List<Entry> earlier = about(notice.id());
-        earlier.stream()
-                .limit(Math.max(0, earlier.size() - (isLimited() ? 0 : 1)))
-                .forEach(this::suppress);
-        if (entries.size() == MAX_NOTIFICATIONS) {
-            suppress(entries.get(0));
+    void add(AlarmNotification notice) {
+        synchronized (lock) {
+            List<Entry> earlier = about(notice.id());
+            earlier.stream()
+                    .limit(Math.max(0, earlier.size() - (isLimited() ? 0 : 1)))
+                    .forEach(this::suppress);
+            if (entries.size() == MAX_NOTIFICATIONS) {
+                suppress(entries.get(0));
+            }
+            entries.add(new Entry(notice, null));
         }
-        entries.add(new Entry(notice, null));
     }
 
     private void suppress(Entry entry) {
@@ -84,13 +87,17 @@ final class NotificationQueue {
                 .toList();
     }
 
-    synchronized boolean contains(String alarmId) {
-        return !about(alarmId).isEmpty();
+    boolean contains(String alarmId) {
+        synchronized (lock) {
+            return !about(alarmId).isEmpty();
+        }
     }
 
     /** Discards the notifications about an alarm that another node now reports. */
-    synchronized void remove(String alarmId) {
-        entries.removeAll(about(alarmId));
+    void remove(String alarmId) {
+        synchronized (lock) {
+            entries.removeAll(about(alarmId));
+        }
     }
 
     private boolean isLimited() {
@@ -99,31 +106,37 @@ final class NotificationQueue {
     }
 
     /** Starts to send what is due. The owner calls this periodically, which ends the pauses. */
-    synchronized void flush() {
-        if (!sending && !entries.isEmpty()) {
-            sending = true;
-            threads.execute(() -> {
-                for (Entry entry = next(); entry != null; entry = next()) {
-                    deliver(entry);
-                }
-            });
+    void flush() {
+        synchronized (lock) {
+            if (!sending && !entries.isEmpty()) {
+                sending = true;
+                threads.execute(() -> {
+                    for (Entry entry = next(); entry != null; entry = next()) {
+                        deliver(entry);
+                    }
+                });
+            }
         }
     }
 
     /** Takes remainders last, so that one full mailbox does not keep new notifications from the other recipients. */
-    private synchronized @Nullable Entry next() {
-        Entry next = backoff.cause() != null || isLimited()
-                ? null
-                : entries.stream()
-                        .filter(entry -> maySend.test(entry.notice()))
-                        .min(Comparator.comparing(entry -> entry.remainder() != null))
-                        .orElse(null);
-        sending = next != null;
-        return next;
+    private @Nullable Entry next() {
+        synchronized (lock) {
+            Entry next = backoff.cause() != null || isLimited()
+                    ? null
+                    : entries.stream()
+                            .filter(entry -> maySend.test(entry.notice()))
+                            .min(Comparator.comparing(entry -> entry.remainder() != null))
+                            .orElse(null);
+            sending = next != null;
+            return next;
+        }
     }
 
-    private synchronized AlarmNotification withCount(Entry entry) {
-        return entry.remainder() == null ? entry.notice().withSuppressed(suppressed) : entry.notice();
+    private AlarmNotification withCount(Entry entry) {
+        synchronized (lock) {
+            return entry.remainder() == null ? entry.notice().withSuppressed(suppressed) : entry.notice();
+        }
     }
 
     private void deliver(Entry entry) {
@@ -149,19 +162,20 @@ final class NotificationQueue {
         backoff.failed(failure);
     }
 
-    private synchronized void delivered(
-            Entry entry, AlarmNotification notice, @Nullable NotificationChannel remainder) {
-        backoff.reset();
-        if (entry.remainder() == null) {
-            sentNanos.add(timers.nanos());
-            suppressed -= notice.suppressed();
-        }
-        boolean isCurrent = entries.remove(entry);
-        // The remainder of an earlier notification must not follow this one.
-        entries.removeIf(
-                other -> other.remainder() != null && other.notice().id().equals(notice.id()));
-        if (remainder != null && isCurrent) {
-            entries.add(0, new Entry(notice, remainder));
+    private void delivered(Entry entry, AlarmNotification notice, @Nullable NotificationChannel remainder) {
+        synchronized (lock) {
+            backoff.reset();
+            if (entry.remainder() == null) {
+                sentNanos.add(timers.nanos());
+                suppressed -= notice.suppressed();
+            }
+            boolean isCurrent = entries.remove(entry);
+            // The remainder of an earlier notification must not follow this one.
+            entries.removeIf(
+                    other -> other.remainder() != null && other.notice().id().equals(notice.id()));
+            if (remainder != null && isCurrent) {
+                entries.add(0, new Entry(notice, remainder));
+            }
         }
     }
 }

@@ -17,6 +17,7 @@ import org.trestle.base.io.DurableFiles;
 final class QuorumLossMarker {
     private static final Logger log = LoggerFactory.getLogger(QuorumLossMarker.class);
 
+    private final Object lock = new Object();
     private final Path file;
     private final Executor threads;
     private final AtomicBoolean set;
@@ -37,18 +38,20 @@ final class QuorumLossMarker {
         }
     }
 
-    private synchronized void save() {
-        try {
-            if (set.get()) {
-                DurableFiles.write(file, new byte[0]);
-            } else {
-                Files.deleteIfExists(file);
+    private void save() {
+        synchronized (lock) {
+            try {
+                if (set.get()) {
+                    DurableFiles.write(file, new byte[0]);
+                } else {
+                    Files.deleteIfExists(file);
+                }
+            } catch (IOException failure) {
+                log.warn(
+                        "cannot update {}, so a restart may omit or repeat a notification about the quorum: {}",
+                        file,
+                        FailureCauses.describe(failure));
             }
-        } catch (IOException failure) {
-            log.warn(
-                    "cannot update {}, so a restart may omit or repeat a notification about the quorum: {}",
-                    file,
-                    FailureCauses.describe(failure));
         }
     }
 }
