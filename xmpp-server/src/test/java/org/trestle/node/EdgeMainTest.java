@@ -90,7 +90,7 @@ final class EdgeMainTest {
         assertTrue(run(1, "run").contains("create it with \"trestle edge init\""));
 
         Files.writeString(directory.resolve("data/identity"), "\1garbage");
-        assertTrue(run(1, "run").contains("delete the file"));
+        assertTrue(run(1, "run").contains("move the file aside"));
     }
 
     @Test
