@@ -34,11 +34,15 @@ final class TakeoverRequestsTest {
     }
 
     private Peer bridge(String name) throws Exception {
-        Peer peer = new Peer(cluster.loop(), BRIDGE);
+        return connector("cb1", 0, name);
+    }
+
+    private Peer connector(String bridge, int node, String name) throws Exception {
+        Peer peer = new Peer(cluster.loop(), Jid.of(bridge + ".trestle.test"));
         peer.usesConnector = true;
         peer.connectorHandshake = new ConnectorHandshake(name, StanzaPosition.START);
         peer.leaseRequest = new LeaseRequest(name, name, false);
-        return peer.attach(cluster.node(0), "secret-of-cb1");
+        return peer.attach(cluster.node(node), "secret-of-" + bridge);
     }
 
     private static Iq nextIq(Peer peer) throws Exception {
@@ -132,6 +136,21 @@ final class TakeoverRequestsTest {
         ask(sending, BRIDGE, "open", bridge);
         exit(bridge, 2);
         assertOnlyError(receiving, BRIDGE, "open");
+    }
+
+    @Test
+    void aRequestThatItsConnectorWillResendGetsNoError() throws Exception {
+        Peer bridge = bridge("first");
+        Peer sending = connector("cb2", 1, "sender");
+        ask(sending, BRIDGE, "unconfirmed", bridge);
+        cluster.node(1).serve(false);
+        cluster.settleAll();
+        bridge.breakConnection();
+        cluster.node(1).startNewEpoch();
+        cluster.settleAll();
+        Peer reconnected = connector("cb2", 1, "sender");
+        pass(4);
+        reconnected.expectNothing();
     }
 
     private void exit(Peer bridge, int confirmedStanzas) throws Exception {

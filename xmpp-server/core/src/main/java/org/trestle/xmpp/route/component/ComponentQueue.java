@@ -148,6 +148,7 @@ final class ComponentQueue {
     private boolean handleNext() {
         Entry next = unsent.element();
         if (next.willBeResent()) {
+            services.requests.onLeftToSender(next.envelope);
             release(unsent.remove());
             return true;
         }

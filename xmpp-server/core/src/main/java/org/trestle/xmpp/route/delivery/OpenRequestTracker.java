@@ -153,14 +153,26 @@ public final class OpenRequestTracker {
 
     /** @param receiver the connection that has confirmed the stanza, or null if the component's queue has given up on it */
     public void onLeftQueue(Envelope envelope, @Nullable ComponentConnectionEntry receiver) {
-        Requester requester = envelope.stanza() instanceof Iq && envelope.source() instanceof Endpoint sender
-                ? byAudience.get(sender.audience())
-                : null;
+        Requester requester = knownSenderOf(envelope);
         if (requester != null) {
             requester.assign(
                     envelope.stanza(),
                     receiver == null ? "" : ConnectorSessions.sessionOf(receiver.domain(), receiver.connection()));
         }
+    }
+
+    /** Forgets a queued request that its sender will resend. The node that gets the new copy records it again. */
+    public void onLeftToSender(Envelope envelope) {
+        Requester requester = knownSenderOf(envelope);
+        if (requester != null) {
+            requester.removeQueued(envelope.stanza());
+        }
+    }
+
+    private @Nullable Requester knownSenderOf(Envelope envelope) {
+        return envelope.stanza() instanceof Iq && envelope.source() instanceof Endpoint sender
+                ? byAudience.get(sender.audience())
+                : null;
     }
 
     /** Forgets the request that a stanza answers. Runs on the recipient's event loop. */
@@ -270,6 +282,15 @@ public final class OpenRequestTracker {
                 } else if (!session.equals(entry.request.session())) {
                     entry.request = entry.request.owedBy(session);
                     replicate(key, entry.request.encode());
+                }
+            }
+        }
+
+        void removeQueued(Stanza stanza) {
+            synchronized (lock) {
+                String key = queuedKeys.get(stanza);
+                if (key != null) {
+                    remove(key);
                 }
             }
         }
