@@ -24,10 +24,6 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>store</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>runtime</artifactId>
     </dependency>
     <dependency>

@@ -240,19 +240,15 @@ public final class BenchmarkRunner {
     }
 
     /**
-     * Writes {@code NAME.md} and {@code NAME.svg}, and {@code NAME.tsv}, from which both can be regenerated.
+     * Writes {@code NAME.md}, and {@code NAME.tsv}, from which it can be regenerated.
      *
      * @param preface a description of the method, in Markdown
      */
     public static void write(Path directory, String name, String title, String preface, Results results)
             throws IOException {
         writeResults(directory, name, results);
-        Files.writeString(
-                directory.resolve(name + ".svg"),
-                BarChart.picture(title, results).svg());
-        Files.writeString(
-                directory.resolve(name + ".md"),
-                "# " + title + "\n\n" + preface + "\n\n![" + title + "](" + name + ".svg)\n\n" + results.table());
+
+        Files.writeString(directory.resolve(name + ".md"), "# " + title + "\n\n" + preface + "\n\n" + results.table());
     }
 
     /** Writes only the raw results, {@code NAME.tsv}. */

@@ -16,8 +16,8 @@ public record ComparisonBenchmark(String name, String title, String conditions, 
     private static final String HOST =
             "on {host}, which the servers shared with the load generator (load average {load}).";
     private static final String COMMON_OPTIONS = """
-              --output DIR       directory for the page, the chart and the raw results (default deploy/target/bench)
-              --redraw           regenerate the page and the chart from the raw results without measuring
+              --output DIR       directory for the page and the raw results (default deploy/target/bench)
+              --redraw           regenerate the page from the raw results without measuring
             """;
 
     /** Runs the workloads. */
@@ -68,7 +68,7 @@ public record ComparisonBenchmark(String name, String title, String conditions, 
         return results;
     }
 
-    /** Writes the page, the chart and the raw results. */
+    /** Writes the page and the raw results. */
     public void write(Path directory, Results results) throws IOException {
         String command = ("deploy/bench " + name + " " + results.fact("options")).strip();
         String preface = results.fill("Measured with `" + command + "` " + HOST + "\n\n" + conditions);

@@ -87,11 +87,6 @@ public final class Results {
         return copy;
     }
 
-    /** Returns whether {@link #note} has recorded a value under this name. */
-    public boolean noted(String name) {
-        return facts.containsKey(name);
-    }
-
     Map<String, String> facts() {
         return facts;
     }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * An SVG image with its own background, so that it is readable on light and dark pages. Every shape has a bounding box.
+ * An SVG image with its own background, so that it is readable on light and dark pages.
  */
 public record SvgImage(String title, int width, int height, List<Shape> shapes) {
 
@@ -28,20 +28,8 @@ public record SvgImage(String title, int width, int height, List<Shape> shapes) 
             </style>
             """;
 
-    /** The number of bar colors. They also differ in brightness, for color-blind readers. */
-    static final int COLORS = 5;
-
-    /** A bounding box. */
-    public record Box(double left, double top, double right, double bottom) {
-
-        boolean overlaps(Box other) {
-            return left < other.right && other.left < right && top < other.bottom && other.top < bottom;
-        }
-    }
-
     /** An element of the image. */
     public sealed interface Shape {
-        Box box();
 
         String svg();
     }
@@ -49,15 +37,6 @@ public record SvgImage(String title, int width, int height, List<Shape> shapes) 
     /** A line of text that starts or ends at {@code x}. */
     public record Text(int x, int baseline, int size, boolean bold, boolean rightAligned, String content)
             implements Shape {
-        private static final double ASCENT = 0.95;
-        private static final double DESCENT = 0.25;
-
-        @Override
-        public Box box() {
-            int wide = TextWidth.width(content, size, bold);
-            int left = rightAligned ? x - wide : x;
-            return new Box(left, baseline - ASCENT * size, left + wide, baseline + DESCENT * size);
-        }
 
         @Override
         public String svg() {
@@ -76,15 +55,11 @@ public record SvgImage(String title, int width, int height, List<Shape> shapes) 
     }
 
     /**
-     * A bar that shows one server's result.
+     * A filled rectangle.
      *
-     * @param color from 0 to {@link #COLORS} - 1
+     * @param color from 0 to 4; the colors also differ in brightness, for color-blind readers
      */
     public record Bar(int x, int y, int width, int height, int color) implements Shape {
-        @Override
-        public Box box() {
-            return new Box(x, y, x + width, y + height);
-        }
 
         @Override
         public String svg() {
@@ -100,8 +75,7 @@ public record SvgImage(String title, int width, int height, List<Shape> shapes) 
     }
 
     /**
-     * A vertical line that marks a performance target in a bar chart. It is taller than the bar that it crosses, and
-     * has a border so that it stands out against that bar.
+     * A vertical line that marks an event. Its border makes it stand out against the bars that it crosses.
      */
     public record Stroke(double middle, int y, int height) implements Shape {
         private static final double HALF = 1.5;
@@ -109,11 +83,6 @@ public record SvgImage(String title, int width, int height, List<Shape> shapes) 
 
         /** The distance from the marker's center to either edge. */
         static final double REACH = HALF + BORDER;
-
-        @Override
-        public Box box() {
-            return new Box(middle - REACH, y, middle + REACH, y + height);
-        }
 
         @Override
         public String svg() {

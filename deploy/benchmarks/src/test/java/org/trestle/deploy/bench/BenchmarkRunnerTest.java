@@ -99,8 +99,7 @@ final class BenchmarkRunnerTest {
                 """, results.table());
         BenchmarkRunner.write(directory, "chat", "Chat", "As measured.", results);
         assertEquals(3, results.rounds());
-        assertTrue(Files.readString(directory.resolve("chat.md")).contains("![Chat](chat.svg)"));
-        assertEquals(BarChart.picture("Chat", results).svg(), Files.readString(directory.resolve("chat.svg")));
+        assertTrue(Files.readString(directory.resolve("chat.md")).contains(results.table()));
     }
 
     @Test

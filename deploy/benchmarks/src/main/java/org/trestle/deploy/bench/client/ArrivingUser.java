@@ -3,7 +3,6 @@ package org.trestle.deploy.bench.client;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.trestle.deploy.bench.server.RosterBenchmarkAccounts;
 
 /** A user who collects the addresses of those who are available. Confined to the generator's event loop. */
 public final class ArrivingUser {
@@ -26,7 +25,7 @@ public final class ArrivingUser {
                 arrived.complete(null);
             }
         });
-        client.send(RosterBenchmarkAccounts.ROSTER);
+        client.send("<iq xmlns='jabber:client' type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>");
         return arrived;
     }
 

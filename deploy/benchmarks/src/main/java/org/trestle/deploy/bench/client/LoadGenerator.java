@@ -273,13 +273,6 @@ public final class LoadGenerator implements AutoCloseable {
         retries.incrementAndGet();
     }
 
-    /** Returns a future that completes on the event loop at a value of {@link System#nanoTime}. */
-    public CompletableFuture<Void> at(long nanos) {
-        CompletableFuture<Void> due = new CompletableFuture<>();
-        schedule(() -> due.complete(null), nanos - System.nanoTime());
-        return due;
-    }
-
     public void schedule(Runnable task, long delayNanos) {
         var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }

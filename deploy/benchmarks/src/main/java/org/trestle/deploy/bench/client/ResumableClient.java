@@ -129,15 +129,6 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         Objects.requireNonNull(channel).close();
     }
 
-    /** Enables stream management on a session that has none yet. */
-    public CompletableFuture<Void> enableResumption() {
-        CompletableFuture<Void> enabled = new CompletableFuture<>();
-        connecting = enabled;
-        handled = 0;
-        Objects.requireNonNull(connection).send(ENABLE);
-        return enabled;
-    }
-
     /** Marks the next disconnection as expected, so that it does not fail the measurement. */
     public void expectDisconnect() {
         disconnectExpected = true;

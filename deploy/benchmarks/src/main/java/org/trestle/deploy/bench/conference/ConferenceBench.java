@@ -76,7 +76,7 @@ public final class ConferenceBench {
         }
         if (!baseline.isEmpty()) {
             servers.add(new TrestleXmppServer(
-                    baselineName, Path.of(baseline).toAbsolutePath(), scratch.resolve("baseline"), 3, true, settings));
+                    baselineName, Path.of(baseline).toAbsolutePath(), scratch.resolve("baseline"), 3, settings));
         }
         for (String name : arguments.choices("--servers", "trestle", "prosody", "ejabberd", "ejabberd-cluster")) {
             Path directory = scratch.resolve(name);

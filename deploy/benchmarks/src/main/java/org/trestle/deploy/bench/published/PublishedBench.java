@@ -19,7 +19,7 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.stress.StressBench;
 import org.trestle.deploy.bench.turn.TurnBench;
 import org.trestle.deploy.bench.xmpp.EdgeCostWorkload;
-import org.trestle.deploy.bench.xmpp.LargeRoomWorkloads;
+import org.trestle.deploy.bench.xmpp.LargeRoomWorkload;
 import org.trestle.runtime.shell.BuildInfo;
 
 /** The entry point of {@code deploy/bench published}. */
@@ -166,10 +166,10 @@ public final class PublishedBench {
                 new ServerSettings(true, ServerSettings.Archives.DEFAULT_STORE, 0, REGRESSION_ACCOUNTS);
         List<TrestleXmppServer> servers = new ArrayList<>();
         releases.forEach((name, release) ->
-                servers.add(new TrestleXmppServer(name, release, scratch.resolve("baseline"), 3, true, settings)));
+                servers.add(new TrestleXmppServer(name, release, scratch.resolve("baseline"), 3, settings)));
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("trestle"), 3, settings));
         List<Workload<? super TrestleXmppServer>> workloads = List.of(
-                LargeRoomWorkloads.messages(warmUp, false, seconds),
+                new LargeRoomWorkload(warmUp, seconds),
                 new EdgeCostWorkload(scratch, warmUp, seconds),
                 new ReconnectStormWorkload(FAILOVER_SESSIONS, false));
         Results results = new BenchmarkRunner(System.out).run(servers, workloads, options.number("--samples", 1, 1));

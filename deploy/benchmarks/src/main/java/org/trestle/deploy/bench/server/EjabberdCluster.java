@@ -47,18 +47,6 @@ public final class EjabberdCluster implements XmppBenchmarkServer {
     }
 
     @Override
-    public void startAgain() throws IOException {
-        throw new IOException("the benchmarks cannot restart a cluster of ejabberd");
-    }
-
-    @Override
-    public void shutDown() throws IOException {
-        for (EjabberdServer node : nodes) {
-            node.shutDown();
-        }
-    }
-
-    @Override
     public void stop() throws IOException {
         for (EjabberdServer node : nodes) {
             node.stop();
@@ -68,11 +56,6 @@ public final class EjabberdCluster implements XmppBenchmarkServer {
     @Override
     public List<Long> processes() {
         return nodes.stream().flatMap(node -> node.processes().stream()).toList();
-    }
-
-    @Override
-    public Path archiveFile() {
-        return first.archiveFile();
     }
 
     @Override
@@ -93,10 +76,5 @@ public final class EjabberdCluster implements XmppBenchmarkServer {
     @Override
     public InetSocketAddress components() {
         return first.components();
-    }
-
-    @Override
-    public void createRosters() throws IOException {
-        first.createRosters();
     }
 }

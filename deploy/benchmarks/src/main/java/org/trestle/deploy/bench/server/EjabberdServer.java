@@ -2,10 +2,6 @@ package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -21,9 +17,7 @@ public final class EjabberdServer extends PeerXmppServer {
     private static final int READY = 27224;
     private static final int DISTRIBUTION = 27369;
 
-    private final HttpClient http = HttpClient.newHttpClient();
     private final int node;
-    private boolean rostersCreated;
 
     public EjabberdServer(Path directory, ServerSettings settings) {
         this(directory, settings, 0);
@@ -69,8 +63,7 @@ public final class EjabberdServer extends PeerXmppServer {
                   - { port: %6$d, ip: "%9$s", module: ejabberd_http, request_handlers: { /api: mod_http_api } }
                   - { port: %7$d, ip: "%9$s", module: ejabberd_http, tls: true, backlog: 1024,
                       request_handlers: { /xmpp-websocket: ejabberd_http_ws } }
-                  %10$s
-                shaper_rules: { max_user_sessions: 100000 }
+                  shaper_rules: { max_user_sessions: 100000 }
                 modules:
                   mod_adhoc: {}
                   mod_admin_extra: {}
@@ -81,7 +74,7 @@ public final class EjabberdServer extends PeerXmppServer {
                   mod_disco: {}
                   mod_http_api: {}
                   mod_last: {}
-                  mod_muc: { max_users: 1000, default_room_options: { max_users: 1000, mam: %12$b } }
+                  mod_muc: { max_users: 1000, default_room_options: { max_users: 1000, mam: %10$b } }
                   mod_offline: {}
                   mod_ping: {}
                   mod_privacy: {}
@@ -91,7 +84,6 @@ public final class EjabberdServer extends PeerXmppServer {
                   mod_stream_mgmt: {}
                   mod_vcard: {}
                   mod_version: {}
-                  %11$s
                   %8$s
                 """,
                         settings.domain(),
@@ -101,39 +93,13 @@ public final class EjabberdServer extends PeerXmppServer {
                         SECRET,
                         HTTP,
                         WEB,
-                        archiveOptions(),
+                        settings.archives() == ServerSettings.Archives.OFF ? "" : "mod_mam: { default: always }",
                         host,
-                        federationOptions(),
-                        settings.federates() ? "mod_s2s_dialback: {}" : "",
                         settings.archives() != ServerSettings.Archives.OFF));
-        rostersCreated = false;
-    }
-
-    /**
-     * Returns the ejabberd configuration for federation, or an empty string if federation is off. The text must be
-     * placed at the end of the list of listeners, because it adds a listener and then sets a top-level option.
-     */
-    private String federationOptions() {
-        return settings.federates()
-                ? "- { port: 5269, ip: \"" + host + "\", module: ejabberd_s2s_in }\ns2s_use_starttls: required"
-                : "";
-    }
-
-    /**
-     * Returns the ejabberd configuration for message archives, or an empty string if archives are off. The text must be
-     * placed at the end of the list of modules, because it adds {@code mod_mam} and may then set top-level SQL options.
-     */
-    private String archiveOptions() {
-        return switch (settings.archives()) {
-            case OFF -> "";
-            case DEFAULT_STORE -> "mod_mam: { default: always }";
-            case SQLITE ->
-                "mod_mam: { default: always, db_type: sql }\nsql_type: sqlite\nsql_database: \"" + archiveFile() + "\"";
-        };
     }
 
     @Override
-    public void startAgain() throws IOException {
+    void launch() throws IOException {
         Path config = directory.resolve("ejabberd.yml");
         Path log = directory.resolve("log");
         // Bypass ejabberdctl, which switches the user and lowers the limit on open files.
@@ -217,30 +183,6 @@ public final class EjabberdServer extends PeerXmppServer {
                 + "}}, {reuseaddr, true}]), timer:sleep(infinity) end).";
     }
 
-    @Override
-    public void createRosters() throws IOException {
-        if (rostersCreated) {
-            return;
-        }
-        Path file = directory.resolve("roster");
-        for (int i = 0; i < RosterBenchmarkAccounts.COUNT; i++) {
-            Files.writeString(file, roster(i));
-            call(
-                    "push_roster",
-                    "{\"file\":\"%s\",\"user\":\"%s\",\"host\":\"%s\"}"
-                            .formatted(file, RosterBenchmarkAccounts.name(i), settings.domain()));
-        }
-        rostersCreated = true;
-    }
-
-    /** Returns a roster as the Erlang term that push_roster reads: user, server, group and name. */
-    private String roster(int number) {
-        return RosterBenchmarkAccounts.of(number).stream()
-                .map(contact -> "{\"%s\", \"%s\", \"\", \"\"}"
-                        .formatted(RosterBenchmarkAccounts.name(contact), settings.domain()))
-                .collect(Collectors.joining(",\n", "[", "].\n"));
-    }
-
     private static String libraries() throws IOException {
         try (Stream<Path> roots = Files.walk(Path.of("/usr/lib"), 4)) {
             return roots.filter(path -> path.getFileName().toString().matches("ejabberd-[0-9.]+"))
@@ -250,27 +192,5 @@ public final class EjabberdServer extends PeerXmppServer {
                     .orElseThrow(() -> new IOException("ejabberd is not installed: apt-get install ejabberd"))
                     .toString();
         }
-    }
-
-    private void call(String command, String arguments) throws IOException {
-        try {
-            HttpResponse<String> answer = http.send(
-                    HttpRequest.newBuilder(URI.create("http://" + host + ":" + HTTP + "/api/" + command))
-                            .header("Content-Type", "application/json")
-                            .POST(HttpRequest.BodyPublishers.ofString(arguments))
-                            .build(),
-                    HttpResponse.BodyHandlers.ofString());
-            if (answer.statusCode() != 200) {
-                throw new IOException(command + " " + arguments + ": " + answer.statusCode() + " " + answer.body());
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IOException(interrupted);
-        }
-    }
-
-    @Override
-    public Path archiveFile() {
-        return directory.resolve("ejabberd.sqlite");
     }
 }

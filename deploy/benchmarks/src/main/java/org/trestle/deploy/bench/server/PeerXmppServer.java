@@ -34,11 +34,14 @@ abstract class PeerXmppServer implements XmppBenchmarkServer {
     /** Writes the configuration and the initial data to the directory, which contains only the certificate. */
     abstract void configure(BenchmarkCertificate certificate) throws IOException;
 
+    /** Starts the configured server, and waits until it is ready. */
+    abstract void launch() throws IOException;
+
     @Override
     public final void start() throws IOException {
         ServerProcess.recreateDirectory(directory);
         configure(BenchmarkCertificate.create(directory, settings.domain()));
-        startAgain();
+        launch();
     }
 
     @Override
@@ -54,11 +57,6 @@ abstract class PeerXmppServer implements XmppBenchmarkServer {
     @Override
     public final ServerSettings settings() {
         return settings;
-    }
-
-    @Override
-    public final void shutDown() throws IOException {
-        process.stop();
     }
 
     @Override

@@ -35,21 +35,13 @@ public final class ProsodyServer extends PeerXmppServer {
             Files.writeString(accounts.resolve(name + ".dat"), credentials);
         }
         Path rosters = Files.createDirectories(accounts.resolveSibling("roster"));
-        for (int i = 0; settings.singleAddress() && i < RosterBenchmarkAccounts.COUNT; i++) {
-            Files.writeString(
-                    rosters.resolve(RosterBenchmarkAccounts.name(i) + ".dat"),
-                    roster(
-                            RosterBenchmarkAccounts.of(i).stream()
-                                    .map(RosterBenchmarkAccounts::jid)
-                                    .toList(),
-                            ""));
-        }
+
         for (int i = 0; settings.department() > 0 && i < settings.users(); i++) {
             String self = "u" + i + "@" + settings.domain();
             List<String> colleagues = settings.departmentOf(i).stream()
                     .filter(jid -> !jid.equals(self))
                     .toList();
-            Files.writeString(rosters.resolve("u" + i + ".dat"), roster(colleagues, "[\"Department\"] = true;"));
+            Files.writeString(rosters.resolve("u" + i + ".dat"), roster(colleagues));
         }
         Path config = directory.resolve("prosody.cfg.lua");
         Files.writeString(
@@ -73,9 +65,8 @@ public final class ProsodyServer extends PeerXmppServer {
                 http_paths = { websocket = "/xmpp-websocket" }
                 network_settings = { tcp_backlog = 1024 }
                 modules_enabled = { "disco"; "roster"; "saslauth"; "tls"; "blocklist"; "carbons"; "limits"; "pep";
-                  "private"; "smacks"; "vcard4"; "vcard_legacy"; "ping"; "register"; "time"; "uptime"; "version"; "websocket";
-                  %12$s }
-                modules_disabled = { "limits"; %13$s }
+                  "private"; "smacks"; "vcard4"; "vcard_legacy"; "ping"; "register"; "time"; "uptime"; "version"; "websocket" }
+                modules_disabled = { "limits"; "s2s" }
                 c2s_require_encryption = false
                 allow_unencrypted_plain_auth = false
                 authentication = "internal_hashed"
@@ -88,7 +79,7 @@ public final class ProsodyServer extends PeerXmppServer {
                   component_secret = "%7$s"
                 Component "%9$s" "muc"
                   muc_room_cache_size = 100000
-                  modules_enabled = { %14$s }
+                  modules_enabled = { %12$s }
                 """,
                         directory,
                         CLIENTS,
@@ -102,16 +93,13 @@ public final class ProsodyServer extends PeerXmppServer {
                         switch (settings.archives()) {
                             case OFF -> "";
                             case DEFAULT_STORE -> "modules_enabled = { 'mam' }";
-                            case SQLITE -> "modules_enabled = { 'mam' }; storage = { archive = 'sql' }";
                         },
                         settings.host(0),
-                        settings.federates() ? "'dialback'" : "",
-                        settings.federates() ? "" : "'s2s'",
                         settings.archives() == ServerSettings.Archives.OFF ? "" : "'muc_mam'"));
     }
 
     @Override
-    public void startAgain() throws IOException {
+    void launch() throws IOException {
         String config = directory.resolve("prosody.cfg.lua").toString();
         process.start(new ProcessBuilder("prosody", "-F", "--config", config), directory.resolve("log"));
         process.awaitPort(clients());
@@ -142,23 +130,13 @@ public final class ProsodyServer extends PeerXmppServer {
         }
     }
 
-    private static String roster(List<String> contacts, String groups) {
+    private static String roster(List<String> contacts) {
         StringBuilder text = new StringBuilder("return {\n\t[false] = { [\"version\"] = 1; [\"pending\"] = {}; };\n");
         for (String contact : contacts) {
             text.append("\t[\"")
                     .append(contact)
-                    .append("\"] = { [\"subscription\"] = \"both\"; [\"groups\"] = {" + groups + "}; };\n");
+                    .append("\"] = { [\"subscription\"] = \"both\"; [\"groups\"] = {[\"Department\"] = true;}; };\n");
         }
         return text.append("};\n").toString();
-    }
-
-    @Override
-    public void createRosters() {
-        // Nothing to do: the roster files were written before the server started.
-    }
-
-    @Override
-    public Path archiveFile() {
-        return directory.resolve("data/prosody.sqlite");
     }
 }

@@ -22,7 +22,7 @@ import org.trestle.runtime.shell.BuildInfo;
 /** Runs Trestle as a single node or as a cluster, with a new data directory. */
 public final class TrestleXmppServer implements XmppBenchmarkServer {
     public static final String ONE_NODE = "Trestle";
-    public static final String TWO_NODES = "Trestle, two nodes";
+
     public static final String THREE_NODES = "Trestle, three nodes";
 
     /** Where a connector accepts components by default. */
@@ -34,11 +34,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private static final int CLUSTER = 25290;
     private static final String SINGLE_ADDRESS_OPTIONS =
             "clients.plain-on-loopback = true, limits.unauthenticated-per-address = 1000";
-    /**
-     * The highest value that Trestle accepts for its federation rate limits. It effectively disables them, because
-     * Prosody and ejabberd are also measured without rate limits.
-     */
-    private static final String UNLIMITED = "4194304";
 
     /** The long timeouts let a training succeed on a busy host. */
     private static final String TRAINING_OPTIONS =
@@ -52,31 +47,19 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private final Path directory;
     private final ServerSettings settings;
     private final List<ServerProcess> nodes;
-    private final boolean allTraffic;
+
     private @Nullable IntFunction<String> trainingOptions;
     private IntFunction<Map<String, String>> environment = node -> Map.of();
     private String certificateOptions = "";
-    private boolean rostersCreated;
-
-    /** @param nodes the number of nodes, from 1 to 3 */
-    public TrestleXmppServer(Path distribution, Path directory, int nodes, boolean allTraffic) {
-        this(nameOf(nodes), distribution, directory, nodes, allTraffic);
-    }
-
-    /** @param name the heading of this server's column in the results */
-    public TrestleXmppServer(String name, Path distribution, Path directory, int nodes, boolean allTraffic) {
-        this(name, distribution, directory, nodes, allTraffic, ServerSettings.SINGLE_ADDRESS);
-    }
 
     public TrestleXmppServer(Path distribution, Path directory, int nodes, ServerSettings settings) {
-        this(nameOf(nodes), distribution, directory, nodes, true, settings);
+        this(nodes == 1 ? ONE_NODE : THREE_NODES, distribution, directory, nodes, settings);
     }
 
-    public TrestleXmppServer(
-            String name, Path distribution, Path directory, int nodes, boolean allTraffic, ServerSettings settings) {
+    public TrestleXmppServer(String name, Path distribution, Path directory, int nodes, ServerSettings settings) {
         this.settings = settings;
         this.name = name;
-        this.allTraffic = allTraffic;
+
         this.distribution = distribution;
         this.directory = directory;
         this.nodes = Stream.generate(ServerProcess::new).limit(nodes).toList();
@@ -85,27 +68,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     @Override
     public String name() {
         return name;
-    }
-
-    private static String nameOf(int nodes) {
-        return switch (nodes) {
-            case 1 -> ONE_NODE;
-            case 2 -> TWO_NODES;
-            default -> THREE_NODES;
-        };
-    }
-
-    @Override
-    public String domain() {
-        return domainOf(settings);
-    }
-
-    /**
-     * Returns the XMPP domain of a server. With federation it is a name, because Trestle does not accept an IP address
-     * as its domain. No DNS is needed, because the address of a remote domain can be configured.
-     */
-    private static String domainOf(ServerSettings server) {
-        return server.federates() ? "site" + server.site() + ".test" : DOMAIN;
     }
 
     @Override
@@ -117,7 +79,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     @Override
     public void start() throws IOException {
         ServerProcess.recreateDirectory(directory);
-        rostersCreated = false;
+
         // The nodes of a cluster present one certificate, as is usual. A host that only trains may lack openssl.
         if (nodes.size() > 1
                 && !ServerProcess.outputOrEmpty("openssl", "version").isEmpty()) {
@@ -125,7 +87,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             certificateOptions =
                     "tls { key = \"" + shared.key() + "\", certificate = \"" + shared.certificate() + "\" }";
         }
-        startAgain();
+        launchAll();
         console().form(domain(), settings.host(0) + ":" + CLUSTER);
         StringBuilder users = new StringBuilder();
         for (String account : settings.accounts()) {
@@ -148,14 +110,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         } else if (hasArchives()) {
             console().prepareArchives(nodes.size());
         }
-        if (settings.federates()) {
-            ServerSettings remote = settings.remote();
-            runCommand("", "federation", "mode", "allow-list");
-            runCommand("", "federation", "allow", domainOf(remote), "--route", remote.host(0), "--any-certificate");
-            for (String limit : List.of("rate-kib", "total-rate-kib", "stored-mib", "total-stored-mib")) {
-                runCommand("", "federation", "limit", limit, UNLIMITED);
-            }
-        }
     }
 
     /**
@@ -168,26 +122,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         }
     }
 
-    @Override
-    public void createRosters() throws IOException {
-        if (rostersCreated) {
-            return;
-        }
-        StringBuilder contacts = new StringBuilder();
-        for (int i = 0; i < RosterBenchmarkAccounts.COUNT; i++) {
-            contacts.append(RosterBenchmarkAccounts.jid(i));
-            RosterBenchmarkAccounts.of(i)
-                    .forEach(contact -> contacts.append(',').append(RosterBenchmarkAccounts.jid(contact)));
-            contacts.append('\n');
-        }
-        Path csv = directory.resolve("contacts.csv");
-        Files.writeString(csv, contacts);
-        runCommand("", "user", "import-contacts", csv.toString());
-        rostersCreated = true;
-    }
-
-    @Override
-    public void startAgain() throws IOException {
+    private void launchAll() throws IOException {
         for (int i = 0; i < nodes.size(); i++) {
             launch(i);
         }
@@ -331,22 +266,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     }
 
     @Override
-    public Path archiveFile() throws IOException {
-        try (Stream<Path> files = Files.list(data(0).resolve("store"))) {
-            return files.filter(file -> file.toString().endsWith(".db"))
-                    .findFirst()
-                    .orElseThrow(() -> new IOException("the first node has no store"));
-        }
-    }
-
-    @Override
-    public void shutDown() throws IOException {
-        for (ServerProcess node : nodes) {
-            node.stop();
-        }
-    }
-
-    @Override
     public void stop() throws IOException {
         for (ServerProcess node : nodes) {
             node.kill();
@@ -373,11 +292,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     @Override
     public InetSocketAddress components() {
         return new InetSocketAddress(settings.host(0), COMPONENTS);
-    }
-
-    @Override
-    public boolean takesAllTraffic() {
-        return allTraffic;
     }
 
     @Override

@@ -2,7 +2,6 @@ package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -11,7 +10,7 @@ import org.trestle.deploy.bench.ResourceUsage;
 
 /**
  * An XMPP server under test. It has the domain {@value #DOMAIN}, two components, rooms at {@value #ROOMS}, and the
- * users u0, u1, and so on plus the {@link RosterBenchmarkAccounts}, all with the same password.
+ * users u0, u1, and so on, all with the same password.
  */
 public interface XmppBenchmarkServer extends BenchmarkServer {
     String DOMAIN = "bench.test";
@@ -29,15 +28,6 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
     default String domain() {
         return settings().domain();
     }
-
-    /** Stops the server gracefully and keeps its data. */
-    void shutDown() throws IOException;
-
-    /** Starts the server with the data that {@link #shutDown} has kept. */
-    void startAgain() throws IOException;
-
-    /** Returns the SQLite database with the archived messages, if the settings select that store. */
-    Path archiveFile() throws IOException;
 
     /**
      * Returns the warm-up time for this server, given the warm-up time for Trestle. The default is at most five
@@ -66,19 +56,6 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
     default InetSocketAddress otherComponents() {
         return components();
     }
-
-    /**
-     * Returns whether all workloads run on this server. If false, the server is measured only with messages from client
-     * to client.
-     */
-    default boolean takesAllTraffic() {
-        return true;
-    }
-
-    /**
-     * Creates the rosters of the {@link RosterBenchmarkAccounts} if necessary. This is called before they log in and is not measured.
-     */
-    void createRosters() throws IOException;
 
     /** Returns the resident memory of all processes, after the server has released what it would release when idle. */
     default long settledMemoryBytes() throws IOException {

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
@@ -21,8 +20,6 @@ final class CoturnServer implements TurnBenchmarkServer {
 
     /** Matches the version number, optionally preceded by the program name. */
     private static final Pattern RELEASE = Pattern.compile("^(?i:coturn[ -]*|turnserver[ -]*)?v?(\\d+\\.[0-9.]*\\d)");
-
-    private static final Pattern IN_USE = Pattern.compile("in use bytes *= *(\\d+)");
 
     private final Path program;
     private final Path directory;
@@ -131,31 +128,8 @@ final class CoturnServer implements TurnBenchmarkServer {
         return process.ids();
     }
 
-    /**
-     * Returns coturn's heap usage. It attaches gdb to call {@code malloc_stats}, and reads the result from coturn's
-     * log.
-     */
-    @Override
-    public OptionalLong bytesInUse() throws IOException {
-        String pid = Long.toString(process.ids().get(0));
-        ServerProcess.outputOrEmpty("gdb", "-p", pid, "-batch", "-nx", "-ex", "call (void)malloc_stats()");
-        return inUse(Files.readString(directory.resolve("log")));
-    }
-
-    /** Returns the last total that {@code malloc_stats} has written, or empty if there is none. */
-    static OptionalLong inUse(String log) {
-        int last = log.lastIndexOf("Total (incl. mmap)");
-        Matcher bytes = IN_USE.matcher(log);
-        return last >= 0 && bytes.find(last) ? OptionalLong.of(Long.parseLong(bytes.group(1))) : OptionalLong.empty();
-    }
-
     @Override
     public InetSocketAddress plain() {
         return new InetSocketAddress("127.0.0.1", PLAIN);
-    }
-
-    @Override
-    public InetSocketAddress secured() {
-        return new InetSocketAddress("127.0.0.1", SECURED);
     }
 }

@@ -1,8 +1,5 @@
 package org.trestle.deploy.bench.turn;
 
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +18,7 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
     static final long WARM_PACKETS = 500_000;
 
     private final String title;
-    private final LoadClientTransport.Kind kind;
+
     private final boolean runs;
     private final TurnLoadGenerator.Shape shape;
     private final Seconds seconds;
@@ -31,15 +28,10 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
     record Seconds(double warm, double measured) {}
 
     /** @param targetMicros Trestle's target, in CPU microseconds per packet */
-    RelayWorkload(
-            String title,
-            LoadClientTransport.Kind kind,
-            boolean runs,
-            TurnLoadGenerator.Shape shape,
-            Seconds seconds,
-            double targetMicros) {
+    RelayWorkload(String title, boolean runs, TurnLoadGenerator.Shape shape, Seconds seconds, double targetMicros) {
+
         this.title = title;
-        this.kind = kind;
+
         this.runs = runs;
         this.shape = shape;
         this.seconds = seconds;
@@ -69,12 +61,7 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
     @Override
     public Sample run(TurnBenchmarkServer server) throws IOException {
         try (TurnLoadGenerator load = new TurnLoadGenerator(runs)) {
-            load.open(
-                    ALLOCATIONS,
-                    kind,
-                    kind == LoadClientTransport.Kind.TLS ? server.secured() : server.plain(),
-                    kind == LoadClientTransport.Kind.TLS ? tls() : null,
-                    true);
+            load.open(ALLOCATIONS, server.plain());
             load.start(shape);
             load.awaitDelivered(WARM_PACKETS, seconds.warm());
             long lost = load.lost();
@@ -98,12 +85,6 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
                             ? note
                             : note + String.format(Locale.ROOT, ", %.2f %% lost", 100.0 * lost / (lost + packets)));
         }
-    }
-
-    static SslContext tls() throws IOException {
-        return SslContextBuilder.forClient()
-                .trustManager(InsecureTrustManagerFactory.INSTANCE)
-                .build();
     }
 
     static void sleep(double durationSeconds) {

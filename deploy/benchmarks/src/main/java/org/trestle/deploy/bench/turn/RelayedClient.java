@@ -3,12 +3,12 @@ package org.trestle.deploy.bench.turn;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.net.DatagramBatcher;
@@ -31,8 +31,9 @@ final class RelayedClient {
     private static final int UDP_PEERS = 17 << 24;
 
     private final TurnLoadGenerator load;
-    private final Links links;
-    private LoadClientTransport link;
+    private final DatagramBatcher loop;
+    private final TransportAddress server;
+    private UdpSocket link;
     private final UdpSocket peer;
     private final TransportAddress self;
     private final StunWriter writer = new StunWriter();
@@ -48,51 +49,23 @@ final class RelayedClient {
     private long atPeer;
     private long atClient;
 
-    RelayedClient(
-            TurnLoadGenerator load,
-            DatagramBatcher loop,
-            LoadClientTransport.Kind kind,
-            InetSocketAddress server,
-            @Nullable SslContext tls)
-            throws IOException {
+    RelayedClient(TurnLoadGenerator load, DatagramBatcher loop, InetSocketAddress server) throws IOException {
         this.load = load;
-        InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        UdpSocket.Options options = new UdpSocket.Options(false, false, load.runs(), false, 4 << 20);
-        this.peer = UdpSocket.open(loop, any, options, (view, high, low, port) -> receivedByPeer(view));
+        this.loop = loop;
+        this.server = TransportAddress.of(server);
+        this.peer = open(this::receivedByPeer);
         this.self = TransportAddress.of(peer.localAddress());
-        this.links = receiver -> kind == LoadClientTransport.Kind.UDP
-                ? udp(loop, any, options, TransportAddress.of(server), receiver)
-                : new TcpLoadClientTransport(load.executor(), server, tls, receiver);
-        this.link = links.open(this::receivedByClient);
+        this.link = open(this::receivedByClient);
     }
 
-    private static LoadClientTransport udp(
-            DatagramBatcher loop,
-            InetSocketAddress any,
-            UdpSocket.Options options,
-            TransportAddress to,
-            LoadClientTransport.Receiver receiver)
-            throws IOException {
-        UdpSocket socket = UdpSocket.open(loop, any, options, (view, high, low, port) -> receiver.received(view));
-        return new LoadClientTransport() {
-            @Override
-            public void send(ByteBuf message) {
-                socket.send(message, to.high(), to.low(), to.port());
-            }
+    private UdpSocket open(Consumer<ByteBuf> receiver) throws IOException {
+        InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        UdpSocket.Options options = new UdpSocket.Options(false, false, load.runs(), false, 4 << 20);
+        return UdpSocket.open(loop, any, options, (view, high, low, port) -> receiver.accept(view));
+    }
 
-            @Override
-            public boolean isReliable() {
-                return false;
-            }
-
-            @Override
-            public void flush() {}
-
-            @Override
-            public void close() {
-                socket.close();
-            }
-        };
+    private void send(ByteBuf message) {
+        link.send(message, server.high(), server.low(), server.port());
     }
 
     /** Requests an allocation, and then a channel to the peer. */
@@ -112,16 +85,11 @@ final class RelayedClient {
     private void tryAnotherAddress() {
         link.close();
         try {
-            link = links.open(this::receivedByClient);
+            link = open(this::receivedByClient);
             request(StunMethod.ALLOCATE);
         } catch (IOException e) {
             load.failed("cannot open another socket: " + e.getMessage());
         }
-    }
-
-    /** Opens transports to the server. */
-    private interface Links {
-        LoadClientTransport open(LoadClientTransport.Receiver receiver) throws IOException;
     }
 
     private void request(StunMethod method) {
@@ -141,17 +109,14 @@ final class RelayedClient {
                     .integrity(integrity, key);
         }
         writer.end();
-        unanswered = link.isReliable() ? new byte[0] : ByteBufUtil.getBytes(out);
-        link.send(out);
-        link.flush();
+        unanswered = ByteBufUtil.getBytes(out);
+        send(out);
     }
 
     /** Retransmits the unanswered request, if there is one. */
     void retransmit() {
         if (unanswered.length > 0) {
-            link.send(PooledByteBufAllocator.DEFAULT
-                    .directBuffer(unanswered.length)
-                    .writeBytes(unanswered));
+            send(PooledByteBufAllocator.DEFAULT.directBuffer(unanswered.length).writeBytes(unanswered));
         }
     }
 
@@ -178,7 +143,7 @@ final class RelayedClient {
             XorAddress address = new XorAddress();
             if (address.read(stun, stun.find(AttributeType.XOR_RELAYED_ADDRESS))) {
                 relayed = address.address();
-                load.allocated(this);
+                request(StunMethod.CHANNEL_BIND);
             }
         } else if (stun.method() == StunMethod.CHANNEL_BIND) {
             load.ready(this);
@@ -212,11 +177,6 @@ final class RelayedClient {
         request(StunMethod.ALLOCATE);
     }
 
-    /** Binds the channel. */
-    void bind() {
-        request(StunMethod.CHANNEL_BIND);
-    }
-
     private void receivedByPeer(ByteBuf payload) {
         atPeer = load.arrived(payload, payload.readerIndex(), atPeer);
     }
@@ -228,16 +188,8 @@ final class RelayedClient {
             ByteBuf out = PooledByteBufAllocator.DEFAULT.directBuffer(size + 8);
             out.writeShort(CHANNEL).writeShort(size);
             fill(out, size, ++sentToPeer);
-            link.send(out.writeZero(padding));
+            send(out.writeZero(padding));
         }
-        link.flush();
-    }
-
-    /** Sends a packet of {@code size} bytes from the peer to itself, bypassing the server. */
-    void sendBypassingServer(int size) {
-        ByteBuf out = PooledByteBufAllocator.DEFAULT.directBuffer(size);
-        fill(out, size, ++sentToPeer);
-        peer.send(out, self.high(), self.low(), self.port());
     }
 
     /** Sends {@code count} packets of {@code size} bytes from the peer to the client. */

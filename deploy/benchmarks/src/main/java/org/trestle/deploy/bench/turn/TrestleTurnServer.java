@@ -6,10 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
 import org.trestle.runtime.shell.BuildInfo;
 
@@ -20,12 +16,10 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
     private static final int PLAIN = 22478;
     private static final int SECURED = 22349;
 
-    private static final Pattern TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
-
     private final String name;
     private final Path distribution;
     private final Path directory;
-    private final SafepointLog pauses;
+
     private final ServerProcess process = new ServerProcess();
 
     TrestleTurnServer(Path distribution, Path directory) {
@@ -36,7 +30,6 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
         this.name = name;
         this.distribution = distribution;
         this.directory = directory;
-        this.pauses = new SafepointLog(directory.resolve("pauses"));
     }
 
     @Override
@@ -68,7 +61,7 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
         Path log = directory.resolve("log");
         ProcessBuilder program = CpuAffinity.first(
                 distribution.resolve("bin/trestle").toString(), "turn", "--config", config.toString());
-        program.environment().merge("JDK_JAVA_OPTIONS", pauses.option(), (old, mine) -> old + " " + mine);
+
         process.start(program, log);
         process.awaitPort(plain());
     }
@@ -86,36 +79,5 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
     @Override
     public InetSocketAddress plain() {
         return new InetSocketAddress("127.0.0.1", PLAIN);
-    }
-
-    @Override
-    public InetSocketAddress secured() {
-        return new InetSocketAddress("127.0.0.1", SECURED);
-    }
-
-    /** Returns the size of the objects that survive a full collection. */
-    @Override
-    public OptionalLong bytesInUse() throws IOException {
-        Matcher total = TOTAL.matcher(jcmd("GC.class_histogram"));
-        if (!total.find()) {
-            throw new IOException("jcmd did not report the heap usage");
-        }
-        return OptionalLong.of(Long.parseLong(total.group(1)));
-    }
-
-    @Override
-    public void collect() throws IOException {
-        jcmd("GC.run");
-    }
-
-    private String jcmd(String command) throws IOException {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        String pid = Long.toString(process.ids().get(0));
-        return ServerProcess.run(new ProcessBuilder(jcmd, pid, command), "");
-    }
-
-    @Override
-    public Optional<SafepointLog> pauses() {
-        return Optional.of(pauses);
     }
 }

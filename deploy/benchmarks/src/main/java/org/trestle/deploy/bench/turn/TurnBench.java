@@ -15,7 +15,7 @@ import org.trestle.deploy.bench.Workload;
 public final class TurnBench {
     private static final String NAME = "turn";
     private static final String SINGLE_PACKETS = "single packets, 160 bytes, to peers";
-    private static final String TITLE = "TURN benchmark: CPU, latency and memory";
+    private static final String TITLE = "TURN benchmark: CPU time per packet";
 
     // The keys under which the results record the measurement conditions: host, Java version and duration.
     private static final String MACHINE = "machine";
@@ -26,8 +26,6 @@ public final class TurnBench {
     private static final double SINGLE_PACKET_TARGET_MICROS = 4.2;
     private static final double RUNS_OF_4 = 3.4;
     private static final double BURSTS = 1.2;
-    private static final double TCP = 4.0;
-    private static final double TLS = 6.0;
 
     private static final String PREFACE = """
             Measured with `deploy/bench turn` on %s, Java %s. %s, with %s s per packet workload. \
@@ -41,8 +39,8 @@ public final class TurnBench {
               --coturn PROGRAM  also measure this turnserver; the environment variable COTURN has the same effect.
                                 Debian's coturn and one in /usr/local/bin or on the PATH are measured by default
               --only WORDS      run only the workloads whose titles contain these words
-              --output DIR      directory for the page and the chart (default deploy/target/bench)
-              --redraw          regenerate the page and the chart from DIR/turn.tsv without measuring
+              --output DIR      directory for the page (default deploy/target/bench)
+              --redraw          regenerate the page from DIR/turn.tsv without measuring
             """;
 
     private TurnBench() {}
@@ -78,7 +76,7 @@ public final class TurnBench {
         System.out.println(results.table());
     }
 
-    /** Writes the page, the chart and the raw results. */
+    /** Writes the page and the raw results. */
     static void write(Path directory, Results results) throws IOException {
         String preface = PREFACE.formatted(
                 results.fact(MACHINE),
@@ -142,15 +140,7 @@ public final class TurnBench {
         all.add(udp("bursts of 16, 160 bytes, to clients", 1024, 16, 160, false, later, BURSTS));
         all.add(udp("bursts of 16, 1200 bytes, to peers", 1024, 16, 1200, true, later, BURSTS));
         all.add(udp("bursts of 16, 1200 bytes, to clients", 1024, 16, 1200, false, later, BURSTS));
-        TurnLoadGenerator.Shape both = new TurnLoadGenerator.Shape(128, 4, 1200, true, true);
-        all.add(new RelayWorkload(
-                "clients over TCP, 1200 bytes, both ways", LoadClientTransport.Kind.TCP, false, both, first, TCP));
-        all.add(new RelayWorkload(
-                "clients over TLS, 1200 bytes, both ways", LoadClientTransport.Kind.TLS, false, both, first, TLS));
-        all.add(new RelayLatencyWorkload(later));
-        all.add(new GcPauseWorkload(new RelayWorkload.Seconds(2, 3 * measured)));
-        all.add(new AllocationWorkload());
-        all.add(new AllocationMemoryWorkload());
+
         return all;
     }
 
@@ -163,6 +153,6 @@ public final class TurnBench {
             RelayWorkload.Seconds seconds,
             double targetMicros) {
         TurnLoadGenerator.Shape shape = new TurnLoadGenerator.Shape(window, burst, size, toPeer, !toPeer);
-        return new RelayWorkload(title, LoadClientTransport.Kind.UDP, burst == 16, shape, seconds, targetMicros);
+        return new RelayWorkload(title, burst == 16, shape, seconds, targetMicros);
     }
 }

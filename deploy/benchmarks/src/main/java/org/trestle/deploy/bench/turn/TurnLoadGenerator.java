@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -15,7 +14,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.trestle.turn.net.DatagramBatcher;
 import org.trestle.turn.net.NetCounters;
 
@@ -30,12 +28,12 @@ final class TurnLoadGenerator implements AutoCloseable {
     private static final long REPEAT_MILLIS = 500;
     private static final long LOST_AFTER_MILLIS = 200;
 
-    private final @Nullable MultiThreadIoEventLoopGroup group;
+    private final MultiThreadIoEventLoopGroup group;
     private final IoEventLoop executor;
     private final boolean runs;
     private final List<RelayedClient> clients = new ArrayList<>();
     private CompletableFuture<Integer> setUp = new CompletableFuture<>();
-    private boolean channels;
+
     private int begun;
     private int done;
     private int turn;
@@ -46,7 +44,6 @@ final class TurnLoadGenerator implements AutoCloseable {
     private final AtomicLong lost = new AtomicLong();
     private final AtomicLong disordered = new AtomicLong();
     private Shape shape = new Shape(0, 1, 24, true, true);
-    private @Nullable PacketPacer pacer;
 
     /**
      * The traffic pattern that the load generator sends.
@@ -69,13 +66,6 @@ final class TurnLoadGenerator implements AutoCloseable {
         this.executor = group.next();
     }
 
-    /** Shares the event loop of {@code other}, which must be closed later than this generator. */
-    TurnLoadGenerator(TurnLoadGenerator other) {
-        this.runs = other.runs;
-        this.group = null;
-        this.executor = other.executor;
-    }
-
     IoEventLoop executor() {
         return executor;
     }
@@ -84,23 +74,17 @@ final class TurnLoadGenerator implements AutoCloseable {
         return runs;
     }
 
-    /** Creates allocations, optionally with channels, and waits until the server has answered all requests. */
-    void open(
-            int count,
-            LoadClientTransport.Kind kind,
-            InetSocketAddress server,
-            @Nullable SslContext tls,
-            boolean withChannels)
-            throws IOException {
+    /** Creates allocations with channels, and waits until the server has answered all requests. */
+    void open(int count, InetSocketAddress server) throws IOException {
         on(() -> {
             setUp = new CompletableFuture<>();
-            channels = withChannels;
+
             begun = 0;
             done = 0;
             clients.clear();
             DatagramBatcher loop = new DatagramBatcher(executor, new NetCounters());
             for (int i = 0; i < count; i++) {
-                clients.add(new RelayedClient(this, loop, kind, server, tls));
+                clients.add(new RelayedClient(this, loop, server));
             }
             while (begun < Math.min(MAX_CONCURRENT_REQUESTS, count)) {
                 clients.get(begun++).begin();
@@ -112,14 +96,6 @@ final class TurnLoadGenerator implements AutoCloseable {
             await(setUp);
         } finally {
             repeating.cancel(false);
-        }
-    }
-
-    void allocated(RelayedClient client) {
-        if (channels) {
-            client.bind();
-        } else {
-            ready(client);
         }
     }
 
@@ -153,49 +129,6 @@ final class TurnLoadGenerator implements AutoCloseable {
     }
 
     /**
-     * Sends packets of {@code size} bytes to the peers at a fixed rate, regardless of arrivals, until the generator is
-     * closed.
-     */
-    void pace(int packetsPerSecond, int size, boolean throughServer) throws IOException {
-        on(() -> {
-            shape = new Shape(0, 1, size, true, false);
-            stopPacer();
-            pacer = PacketPacer.start(executor, packetsPerSecond, () -> {
-                RelayedClient client = clients.get(turn++ % clients.size());
-                if (throughServer) {
-                    client.sendToPeer(1, size);
-                } else {
-                    client.sendBypassingServer(size);
-                }
-            });
-        });
-    }
-
-    private void stopPacer() throws IOException {
-        if (pacer != null) {
-            pacer.close();
-        }
-        pacer = null;
-    }
-
-    /** Records packet latencies for the given time. {@link #pace} must be active. */
-    PacketLatencyHistogram delays(double seconds) throws IOException {
-        PacketLatencyHistogram delays = new PacketLatencyHistogram();
-        recordTo(delays);
-        RelayWorkload.sleep(seconds);
-        recordTo(null);
-        return delays;
-    }
-
-    private void recordTo(@Nullable PacketLatencyHistogram delays) throws IOException {
-        on(() -> {
-            if (pacer != null) {
-                pacer.recordTo(delays);
-            }
-        });
-    }
-
-    /**
      * Records the arrival of a packet, and counts any skipped sequence numbers as lost.
      *
      * @param before the highest sequence number received so far for this client and direction
@@ -210,9 +143,7 @@ final class TurnLoadGenerator implements AutoCloseable {
         lost.lazySet(lost.get() + number - before - 1);
         delivered.lazySet(delivered.get() + 1);
         inFlight -= number - before;
-        if (pacer != null) {
-            pacer.arrived(bytes.getLong(at + Long.BYTES));
-        }
+
         fillWindow();
         return number;
     }
@@ -270,10 +201,7 @@ final class TurnLoadGenerator implements AutoCloseable {
     /** Deletes all allocations. */
     @Override
     public void close() throws IOException {
-        on(() -> {
-            stopPacer();
-            shape = new Shape(0, 1, 24, true, true);
-        });
+        on(() -> shape = new Shape(0, 1, 24, true, true));
         // Delete the allocations in batches, so that the server's receive buffer does not overflow. If the server
         // dropped a request, that allocation and its address would stay in use.
         for (int from = 0; from < clients.size(); from += MAX_CONCURRENT_REQUESTS) {
@@ -281,9 +209,7 @@ final class TurnLoadGenerator implements AutoCloseable {
             on(() -> some.forEach(RelayedClient::end));
             RelayWorkload.sleep(0.01);
         }
-        if (group != null) {
-            group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        }
+        group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** A task for the event loop. */

@@ -11,15 +11,21 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.ClientTransport;
+import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.MessageTracker;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
+import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
+import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 
 /**
@@ -27,6 +33,8 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
  * memory per idle connection.
  */
 public final class EdgeBench {
+    private static final int PAIRS = 50;
+    private static final int PARALLEL_LOGINS = 50;
     private static final double MAX_CPU_RATIO = 1.5;
     private static final double MAX_KIB_PER_CONNECTION = 16;
     private static final int ROUND_SECONDS = 2;
@@ -113,7 +121,8 @@ public final class EdgeBench {
     }
 
     private static Result measure(Path distribution, Path scratch, Options options) throws IOException {
-        TrestleXmppServer node = new TrestleXmppServer(distribution, scratch.resolve("node"), 1, true);
+        TrestleXmppServer node =
+                new TrestleXmppServer(distribution, scratch.resolve("node"), 1, ServerSettings.SINGLE_ADDRESS);
         try (ForwardingProxy edge = new ForwardingProxy("127.0.0.4", node.clients());
                 ForwardingProxy haproxy = new ForwardingProxy("127.0.0.5", node.clients())) {
             node.start();
@@ -133,7 +142,8 @@ public final class EdgeBench {
     private static Memory idleMemory(TrestleXmppServer node, ForwardingProxy edge, int connections) throws IOException {
         try (LoadGenerator generator = new LoadGenerator()) {
             long before = ResourceUsage.of(edge.processes()).memoryBytes();
-            LoginWorkloads.login(generator, endpoint(node, edge.clients()), connections);
+            List<ResumableClient> clients = generator.add(List.of(endpoint(node, edge.clients())), connections, false);
+            generator.forEach(connections, PARALLEL_LOGINS, i -> clients.get(i).connect(), "the logins");
             generator.pause(Duration.ofSeconds(SETTLE_SECONDS));
             long after = ResourceUsage.of(edge.processes()).memoryBytes();
             generator.endSessions();
@@ -173,9 +183,9 @@ public final class EdgeBench {
             LoadGenerator generator, TrestleXmppServer node, InetSocketAddress address, List<Long> proxy, int window)
             throws IOException {
         TrafficDriver driver = new TrafficDriver(generator, node.processes());
-        driver.add(MessageWorkloads.pairs(generator, endpoint(node, address), endpoint(node, address)), window);
+        driver.add(pairs(generator, endpoint(node, address)), window);
         return seconds -> {
-            driver.saturate(MessageWorkloads.FLOWS * window);
+            driver.saturate(PAIRS * window);
             long before = ResourceUsage.of(proxy).cpuMicros();
             TrafficMeasurement measured = driver.measure(seconds);
             double proxyMicros = ResourceUsage.of(proxy).cpuMicros() - before;
@@ -257,5 +267,21 @@ public final class EdgeBench {
     private static String verdict(double value, String unit, double limit) {
         return String.format(
                 Locale.ROOT, "%.2f%s; at most %.1f: %s", value, unit, limit, value <= limit ? "met" : "**missed**");
+    }
+
+    /** Logs in a sender and a recipient for each pair. */
+    private static List<ClosedLoopTrafficSource> pairs(LoadGenerator generator, ClientEndpoint endpoint)
+            throws IOException {
+        List<ResumableClient> senders = generator.login(List.of(endpoint), PAIRS);
+        List<ResumableClient> recipients = generator.login(List.of(endpoint), PAIRS);
+        return generator.call(() -> IntStream.range(0, PAIRS)
+                .mapToObj(i -> {
+                    MessageTracker tracker = new MessageTracker(1, generator::fail);
+                    recipients.get(i).onStanza(tracker.recipient(0));
+                    String to = recipients.get(i).jid();
+                    return tracker.addSender(
+                            number -> senders.get(i).send(OneToOneChatTraffic.message(to, "chat", number)));
+                })
+                .toList());
     }
 }

@@ -13,8 +13,10 @@ import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.ClientTransport;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.MessageTracker;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
+import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 
 /**
@@ -101,7 +103,8 @@ public final class OverloadBench {
     }
 
     static Result measure(Path distribution, Path scratch, Options options) throws IOException {
-        TrestleXmppServer cluster = new TrestleXmppServer(distribution, scratch.resolve("overload"), 3, true);
+        TrestleXmppServer cluster =
+                new TrestleXmppServer(distribution, scratch.resolve("overload"), 3, ServerSettings.SINGLE_ADDRESS);
         try {
             cluster.start();
             return measure(cluster, options);
@@ -147,7 +150,8 @@ public final class OverloadBench {
         for (ResumableClient client : generator.login(List.of(node), ESTABLISHED)) {
             MessageTracker tracker = new MessageTracker(1, generator::fail);
             tracker.onDelivery((sender, recipient, nanos) -> roundTripNanos.add(nanos));
-            driver.add(List.of(tracker.addSender(MessageWorkloads.chat(client, client.jid()))));
+            driver.add(List.of(tracker.addSender(
+                    number -> client.send(OneToOneChatTraffic.message(client.jid(), "chat", number)))));
             generator.run(() -> client.onStanza(tracker.recipient(0)));
         }
         driver.paceEvenly(2 * ESTABLISHED);

@@ -1,6 +1,5 @@
 /**
- * Measures the cost of a message, a login and an idle connection on XMPP servers. The clients use Netty and no server
- * code, so that every server is measured by the same independent client.
+ * Measures an edge, a large room, and a node under a flood of logins.
  */
 @NullMarked
 package org.trestle.deploy.bench.xmpp;
