@@ -42,6 +42,12 @@ final class ArchitecturePageTest {
     }
 
     @Test
+    void everyNameInTheGuideToExtensionsExists() throws IOException {
+        assertEquals(
+                List.of(), unknownNames(Files.readString(PAGE.resolveSibling("extending.md"))), "update extending.md");
+    }
+
+    @Test
     void everyWorkaroundForAtomixAndItsTestExist() throws IOException {
         assertEquals(List.of(), unknownNames(Files.readString(PAGE.resolveSibling("atomix.md"))), "update atomix.md");
     }

@@ -1,5 +1,5 @@
 // A call: tracks the participants that the call bridge announces. membership.js decides about joining and rejoining, and the media
-// belongs to a module from media-modes.js. The protocol is described in docs/reference/call-bridges.md.
+// belongs to a module from media-modes.js. The protocol is described in docs/reference/spaces-protocol.md.
 import {CALLS, JoinError, requestTicket} from './admission.js';
 import {Announcement} from './announcement.js';
 import {Chat} from './chat.js';

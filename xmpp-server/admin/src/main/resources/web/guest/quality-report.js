@@ -1,4 +1,4 @@
-// Tells the server how the call is going, so that the operator can see it. docs/reference/call-bridges.md describes the report.
+// Tells the server how the call is going, so that the operator can see it. docs/reference/spaces-protocol.md describes the report.
 import {totalOf} from './connection-monitor.js';
 import {xml} from './xmpp.js';
 

@@ -1,4 +1,4 @@
-// The requests with which a user manages spaces. The protocol is described in docs/reference/call-bridges.md.
+// The requests with which a user manages spaces. The protocol is described in docs/reference/spaces-protocol.md.
 import {XmppError, xml} from '../guest/xmpp.js';
 
 const CALLS = 'urn:trestle:calls:0';

@@ -1,4 +1,4 @@
-/** The server side of the protocol for calls in spaces; see {@code docs/reference/call-bridges.md}. */
+/** The server side of the protocol for calls in spaces; see {@code docs/reference/spaces-protocol.md}. */
 @NullMarked
 package org.trestle.feature.calls;
 
