@@ -45,7 +45,7 @@ public interface StandbyAssignment {
 
     /**
      * Passes the designated standby to {@code listener}, or null if there is no candidate: immediately, and then for
-     * every change, in order, on the apply thread. The listener must not block. A previous standby that still accepts
+     * every change, in order. The listener must not block. A previous standby that still accepts
      * replicas stays on record until the next one is confirmed, so its replicas must be kept current until then.
      */
     ListenerRegistration onStandbyChange(Consumer<@Nullable Standby> listener);
@@ -61,6 +61,14 @@ public interface StandbyAssignment {
     default @Nullable NodeId standbyOf(NodeId node) {
         return null;
     }
+
+    /** Returns the standby that a node has when the replicas are spread evenly, or null if there is no candidate. */
+    default @Nullable NodeId preferredStandbyOf(NodeId node) {
+        return null;
+    }
+
+    /** Designates this node's preferred standby, provided that the current one is confirmed. */
+    default void rebalance() {}
 
     /** Returns whether a node is up and willing to be a standby. */
     default boolean acceptsReplicas(NodeId node) {

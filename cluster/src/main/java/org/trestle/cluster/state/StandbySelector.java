@@ -20,9 +20,11 @@ import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Chooses a node's standby, which takes over the node's sessions if it is lost. The standby is the next member in ID
- * order that is up and accepts session replicas, in another site if possible. It is kept as long as it qualifies, unless
- * it is in this node's site and one in another site appears. The choice is stored in a replicated table, so all nodes use
+ * Chooses a node's standby, which takes over the node's sessions if it is lost. The standby is the member that
+ * {@link StandbyRing} assigns among those that are up and accept session replicas. It is kept until {@link #rebalance} is called,
+ * it no longer qualifies, or it is in this node's site and one in another site appears.
+ *
+ * <p>The choice is stored in a replicated table, so all nodes use
  * the same standby when the node's epoch ends. No standby is chosen while any member is below
  * {@link FeatureLevel#STANDBY}, as after an upgrade from 0.1.0 until the last member has started, because the state
  * machine would not assign it the sessions.
@@ -88,12 +90,36 @@ public final class StandbySelector implements StandbyAssignment {
 
     private void choose() {
         synchronized (choosing) {
-            Standby next = next();
-            if (!Objects.equals(next, standby)) {
-                standby = next;
-                listeners.notifyEach(listener -> listener.accept(next));
+            select(next(standby));
+        }
+    }
+
+    @Override
+    public void rebalance() {
+        synchronized (choosing) {
+            // An unconfirmed standby could still be recorded after this node has stopped replicating to it.
+            if (standby != null
+                    && standby.equals(read(tables.get(ReplicatedStateMemoryBudget.TABLE, key(self.get()))))) {
+                select(next(null));
             }
         }
+    }
+
+    private void select(@Nullable Standby next) {
+        if (!Objects.equals(next, standby)) {
+            standby = next;
+            listeners.notifyEach(listener -> listener.accept(next));
+        }
+    }
+
+    @Override
+    public @Nullable NodeId preferredStandbyOf(NodeId node) {
+        List<NodeId> nodes = state.members().stream()
+                .map(MemberRecord::id)
+                .filter(member -> member.equals(node) || acceptsReplicas(member))
+                .sorted()
+                .toList();
+        return nodes.size() > 1 && nodes.contains(node) ? StandbyRing.standbyOf(node, nodes, this::shareSite) : null;
     }
 
     /** Returns whether the standby is in this node's site, although a member of another site accepts replicas. */
@@ -101,13 +127,12 @@ public final class StandbySelector implements StandbyAssignment {
         return isNeighbor(current.node()) && candidates().anyMatch(other -> !isNeighbor(other.node()));
     }
 
-    private @Nullable Standby next() {
+    private @Nullable Standby next(@Nullable Standby current) {
         NodeId own = self.get();
         NodeEpochs epochs = state.epochs();
         if (state.level() < FeatureLevel.STANDBY || !epochs.up(own)) {
             return null;
         }
-        Standby current = standby;
         boolean qualifies = current != null
                 && acceptsReplicas(current.node())
                 && epochs.epoch(current.node()) == current.epoch()
@@ -116,18 +141,17 @@ public final class StandbySelector implements StandbyAssignment {
     }
 
     /**
-     * Returns the other members that accept replicas. Those of other sites come first, and among them the one that has
-     * the same rank in its site as this node, so that two nodes of a site do not share a standby. Otherwise they are in
+     * Returns the other members that accept replicas: the preferred standby, and then those of other sites. Otherwise they are in
      * the order of their IDs, starting after this node.
      */
     private Stream<Standby> candidates() {
         NodeId own = self.get();
-        long ownRank = rankInSite(own);
+        NodeId preferred = preferredStandbyOf(own);
         return state.members().stream()
                 .map(MemberRecord::id)
                 .filter(node -> !node.equals(own) && acceptsReplicas(node))
-                .sorted(Comparator.comparing(this::isNeighbor)
-                        .thenComparing(node -> rankInSite(node) != ownRank)
+                .sorted(Comparator.comparing((NodeId node) -> !node.equals(preferred))
+                        .thenComparing(this::isNeighbor)
                         .thenComparing(node -> node.compareTo(own) < 0)
                         .thenComparing(Comparator.naturalOrder()))
                 .map(this::current);
@@ -141,13 +165,6 @@ public final class StandbySelector implements StandbyAssignment {
     private boolean shareSite(NodeId one, NodeId other) {
         return Placement.isSameSite(
                 state.placementOf(one).site(), state.placementOf(other).site());
-    }
-
-    /** Returns how many members of the same site have a lower ID. */
-    private long rankInSite(NodeId member) {
-        return state.members().stream()
-                .filter(other -> other.id().compareTo(member) < 0 && shareSite(member, other.id()))
-                .count();
     }
 
     @Override

@@ -117,6 +117,7 @@ final class RoutingAndSessionWiring {
     private final Router router;
     private final BridgeHandover handover;
     private final EndpointContext context;
+    private final SessionReplicator replicator;
     private final FailoverCoordinator failover;
     private final SessionBindingBackend clientHost;
     private final Sessions sessions;
@@ -208,7 +209,7 @@ final class RoutingAndSessionWiring {
                 features,
                 features.rules(),
                 hooks);
-        SessionReplicator replicator = new SessionReplicator(
+        replicator = new SessionReplicator(
                 cluster,
                 endpoints,
                 delivery.fromLog(),
@@ -218,6 +219,7 @@ final class RoutingAndSessionWiring {
                 memory,
                 priorities);
         replicas.store = replicator.replicas();
+
         router.receiveFrames(replicator::receive);
         requests = new ComponentIqRequester(router, timers);
         features.iqResponses(
@@ -426,6 +428,10 @@ final class RoutingAndSessionWiring {
 
     SessionBindingBackend clientHost() {
         return clientHost;
+    }
+
+    int replicaCount() {
+        return replicator.replicaCount();
     }
 
     Sessions sessions() {

@@ -88,6 +88,8 @@ public final class XmppServer {
                 Gauge.builder("xmpp.sessions", core.sessions(), Sessions::size).register(registry));
         meters.add(Gauge.builder("xmpp.sessions.guests", core.guestSessions(), GuestSessionCounter::size)
                 .register(registry));
+        meters.add(Gauge.builder("xmpp.sessions.replicas", core, RoutingAndSessionWiring::replicaCount)
+                .register(registry));
         meters.add(Gauge.builder("xmpp.components", core.components(), Components::size)
                 .register(registry));
         this.gate = new ConnectionAcceptanceSwitch(

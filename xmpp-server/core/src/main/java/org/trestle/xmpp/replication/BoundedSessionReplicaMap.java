@@ -72,6 +72,10 @@ final class BoundedSessionReplicaMap {
         this.evicted = evicted;
     }
 
+    int size() {
+        return entries.size();
+    }
+
     boolean containsKey(String session) {
         return entries.containsKey(session);
     }

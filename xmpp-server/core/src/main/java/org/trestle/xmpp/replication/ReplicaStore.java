@@ -2,6 +2,9 @@ package org.trestle.xmpp.replication;
 
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +47,8 @@ final class ReplicaStore implements SessionReplicas {
     /** The record of a stanza for a session that is still being restored. It requires feature level 6. */
     static final int BUFFERED = 17;
 
-    private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
+    /** A replica is removed when two cleanups in a row find it unused. Frames and moves that are under way take less time. */
+    private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(15);
 
     private final Cluster cluster;
     private final ClusterSessionDirectory directory;
@@ -88,6 +92,9 @@ final class ReplicaStore implements SessionReplicas {
      * payload object, so its memory is counted only once. Confined to the thread that applies the log.
      */
     private @Nullable Payload lastFromLog;
+
+    /** The replicas that the last cleanup has found unused. */
+    private volatile Set<SessionReplica> unused = Set.of();
 
     private volatile boolean closed;
 
@@ -260,6 +267,7 @@ final class ReplicaStore implements SessionReplicas {
         }
         boolean isSpare = !mayBeStandbyOf(binding.node());
         if (isSpare
+                && !isPreferredStandbyOf(binding.node())
                 && (move == null
                         || binding.node().equals(cluster.self())
                         || !cluster.standbys().acceptsReplicas(cluster.self()))) {
@@ -279,6 +287,18 @@ final class ReplicaStore implements SessionReplicas {
         return cluster.self().equals(recorded)
                 || (!cluster.self().equals(node)
                         && (recorded == null || !cluster.standbys().acceptsReplicas(recorded)));
+    }
+
+    private boolean isPreferredStandbyOf(NodeId node) {
+        return cluster.self().equals(cluster.standbys().preferredStandbyOf(node));
+    }
+
+    /** Returns whether a node replicates to another one, and has no reason to change that. */
+    private boolean replicatesElsewhere(NodeId node) {
+        NodeId recorded = cluster.standbys().standbyOf(node);
+        return recorded != null
+                && !recorded.equals(cluster.self())
+                && recorded.equals(cluster.standbys().preferredStandbyOf(node));
     }
 
     private boolean hasSnapshotAfter(String session, long moveIndex) {
@@ -328,7 +348,7 @@ final class ReplicaStore implements SessionReplicas {
         if (binding.waiting() && binding.node().equals(cluster.self())) {
             end(binding);
             rerouteUnacknowledged(session, replica);
-        } else {
+        } else if (!replicatesElsewhere(binding.node())) {
             recovery.add(binding);
         }
     }
@@ -346,6 +366,10 @@ final class ReplicaStore implements SessionReplicas {
                 ? directory.binding(jid.bareJid().toString(), jid.resource())
                 : null;
         return binding != null && binding.session().equals(session) ? binding : null;
+    }
+
+    int size() {
+        return replicas.size();
     }
 
     HandoverStates handovers() {
@@ -423,7 +447,9 @@ final class ReplicaStore implements SessionReplicas {
         }
         NodeId source = sources.get(session);
         if (!before.node().equals(cluster.self())) {
-            if (before.node().equals(source) && !outdated.contains(session)) {
+            if (!before.waiting() && !mayBeStandbyOf(before.node()) && replicas.containsKey(session)) {
+                outdated.add(session); // This node has been replaced as the standby.
+            } else if (before.node().equals(source) && !outdated.contains(session)) {
                 departures.put(
                         session, new Departure(move.id(), move.index(), before.node(), router.lastCommitted(session)));
             }
@@ -575,11 +601,11 @@ final class ReplicaStore implements SessionReplicas {
         });
     }
 
-    /** Starts the periodic removal of replicas whose sessions are no longer in the session directory. */
+    /** Starts the periodic removal of replicas whose sessions have ended, or are replicated to another node. */
     void scheduleCleanup() {
         timers.after(CLEANUP_INTERVAL, () -> {
             if (!closed) {
-                replicas.removeIf((session, replica) -> binding(replica, session) == null);
+                removeUnused();
                 sources.keySet().removeIf(session -> !replicas.containsKey(session) && endpoints.get(session) == null);
                 outdated.removeIf(session -> !replicas.containsKey(session));
                 ended.keySet().removeIf(session -> !replicas.containsKey(session));
@@ -587,6 +613,26 @@ final class ReplicaStore implements SessionReplicas {
                 scheduleCleanup();
             }
         });
+    }
+
+    private void removeUnused() {
+        Set<SessionReplica> found = Collections.newSetFromMap(new IdentityHashMap<>());
+        Map<NodeId, Boolean> elsewhere = new HashMap<>();
+        if (cluster.hasValidLease()) {
+            replicas.removeIf((session, replica) -> {
+                Binding binding = binding(replica, session);
+                boolean isUnused = binding == null
+                        || (!binding.waiting()
+                                && !awaitingFrames.containsKey(session)
+                                && elsewhere.computeIfAbsent(binding.node(), this::replicatesElsewhere));
+                if (isUnused && !unused.contains(replica)) {
+                    found.add(replica);
+                    return false;
+                }
+                return isUnused;
+            });
+        }
+        unused = found;
     }
 
     void close() {

@@ -76,7 +76,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final List<ListenerRegistration> subscriptions;
     private volatile @Nullable Standby standby;
 
-    /** A healthy standby that is being replaced by one in another site. It gets all records until that one is confirmed. */
+    /** A healthy standby that is being replaced. It gets all records until the next one is confirmed. */
     private volatile @Nullable NodeId retiring;
 
     private final Object standbyChange = new Object();
@@ -109,7 +109,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers().cache());
         this.predecessors = new PredecessorNumbers(cluster, endpoints);
         store.scheduleCleanup();
-        subscriptions = List.of(cluster.standbys().onStandbyChange(this::onStandbyChanged), store::close);
+        subscriptions = List.of(
+                cluster.standbys().onStandbyChange(this::onStandbyChanged),
+                store::close,
+                new StandbyBalancer(cluster, timers)::close);
 
         cluster.rpc().register(FETCH_SUBJECT, move -> store.handovers().fetch(text(move)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
@@ -136,6 +139,11 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return store;
     }
 
+    /** Returns the number of replicas that this node holds. */
+    public int replicaCount() {
+        return store.size();
+    }
+
     private static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
@@ -150,7 +158,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private void onStandbyChanged(@Nullable Standby next) {
         synchronized (standbyChange) {
             Standby previous = standby;
-            retiring = Stream.of(retiring, previous == null ? null : previous.node())
+            NodeId replaced = previous == null ? null : previous.node();
+            boolean isOnRecord =
+                    replaced != null && replaced.equals(cluster.standbys().standbyOf(cluster.self()));
+            retiring = Stream.of(isOnRecord ? replaced : retiring, replaced)
                     .filter(node -> node != null
                             && next != null
                             && !node.equals(next.node())
@@ -246,7 +257,33 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         Retry.whileNeeded(
                 timers,
                 () -> cluster.serving() && current.equals(standby),
-                () -> cluster.standbys().confirmStandby(current).thenRun(() -> onConfirmed(current)));
+                () -> awaitBothStandbys()
+                        .thenCompose(equal -> cluster.standbys().confirmStandby(current))
+                        .thenCompose(confirmed -> awaitBothStandbys())
+                        .thenRun(() -> onConfirmed(current)));
+    }
+
+    /**
+     * While a healthy standby is replaced, waits until both have the records that result from the log so far. The new standby
+     * lacks the stanzas of the entries that it applied before a snapshot arrived, and the previous one awaits the deletion of
+     * the sessions that ended while it was on record.
+     */
+    private CompletionStage<Void> awaitBothStandbys() {
+        if (retiringStandby() == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return cluster.tables().barrier().thenCompose(applied -> {
+            CompletableFuture<Void> replicated = new CompletableFuture<>();
+            barrier.await(() -> forAllLoops(
+                    (batcher, done) -> batcher.loop().execute(() -> batcher.whenStandbyAcknowledges(done)),
+                    () -> replicated.complete(null)));
+            return replicated;
+        });
+    }
+
+    private @Nullable NodeId retiringStandby() {
+        NodeId previous = retiring;
+        return previous != null && cluster.standbys().acceptsReplicas(previous) ? previous : null;
     }
 
     private void onConfirmed(Standby confirmed) {
@@ -360,7 +397,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         TasksAwaitingStandbyAck unconfirmed =
                 new TasksAwaitingStandbyAck(loop, timers, this::isStandbyResponsive, this::checkQuorum);
         return new ReplicationBatcher(
-                loop, cluster.bus(), unconfirmed, () -> standby, () -> retiring, this::scheduleResync);
+                loop, cluster.bus(), unconfirmed, () -> standby, this::retiringStandby, this::scheduleResync);
     }
 
     @Override
