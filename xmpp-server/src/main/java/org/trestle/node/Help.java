@@ -9,6 +9,7 @@ import org.trestle.admin.manual.Manual;
 import org.trestle.admin.manual.ManualFiles;
 import org.trestle.admin.manual.ShellCompletion;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.shell.CommandLineClient;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
@@ -52,6 +53,11 @@ public final class Help {
 
     /** An output-only terminal, which cannot read files or prompt. */
     record OutputOnlyTerminal(OutputStream stream) implements Terminal {
+        @Override
+        public boolean isScreen() {
+            return CommandLineClient.isScreen();
+        }
+
         @Override
         public void out(String text) throws IOException {
             stream.write(text.getBytes(StandardCharsets.UTF_8));

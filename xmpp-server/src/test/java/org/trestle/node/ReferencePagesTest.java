@@ -42,6 +42,9 @@ final class ReferencePagesTest {
                 A command is sent to the running node on the same host. The same commands are available over SSH, where the word
                 `trestle` is optional, and through the [HTTP API](http-api.md).
 
+                On a terminal, `xmpp help` and `trestle help` show the main commands and the topics, and `xmpp help cluster` shows one topic with an
+                example. With `--all`, or in a pipe, they print one line for each command.
+
                 Every command accepts `--json` (print the result as one JSON object), `--node DIR` (select the node by its data directory)
                 and `--help`. The exit status is 0 on success and 1 on failure; with `--check`, 2 means that the node does not serve clients.
                 A `backup` command exits with 3 if it has done its work except for the items that it lists as missing.

@@ -121,6 +121,11 @@ final class SshShell extends SshChannelProgram {
         }
 
         @Override
+        public boolean isScreen() {
+            return screen.isScreen();
+        }
+
+        @Override
         public void out(String text) throws IOException {
             attached().out(text);
         }

@@ -84,6 +84,11 @@ final class SshTerminal implements Terminal, Closeable {
     }
 
     @Override
+    public boolean isScreen() {
+        return !terminal.getType().equals("dumb");
+    }
+
+    @Override
     public void out(String text) {
         terminal.writer().print(LineWrapper.of(text, width()));
         terminal.flush();

@@ -18,25 +18,15 @@ import org.trestle.runtime.shell.Terminal;
 
 /** Parses a command line, runs the command, and prints its result. */
 public final class CommandDispatcher implements Console {
-    /** The maximum width of the usage column in the help output. A longer usage text does not widen the column. */
-    private static final int MAX_USAGE_COLUMNS = 81;
 
     private static final Logger log = LoggerFactory.getLogger(CommandDispatcher.class);
     private static final String JSON = "--json";
     private static final String HELP = "--help";
 
-    private static final OutputFields<HelpPage> HELP_PAGE = OutputFields.<HelpPage>of()
-            .with("text", OutputSchema.TEXT, HelpPage::text)
-            .with("commands", OutputSchema.list(ConsoleCommand.FIELDS), HelpPage::commands)
-            .withText(HelpPage::text);
-
     private final List<ConsoleCommand<?>> commands;
     private final @Nullable String unknownCommand;
     private final CommandMatcher matcher;
     private final SuggestedCommands suggestedCommands;
-
-    /** The result of the help command. */
-    private record HelpPage(String text, List<ConsoleCommand<?>> commands) {}
 
     public CommandDispatcher(List<ConsoleCommand<?>> commands) {
         this(commands, null);
@@ -56,7 +46,7 @@ public final class CommandDispatcher implements Console {
 
     /** Returns all commands in the format of {@code help --json}. */
     public String helpJson() {
-        return TerminalEscaper.json(new CommandResult<>(new HelpPage("", commands), HELP_PAGE).json());
+        return TerminalEscaper.json(new CommandResult<>(new HelpPage("", commands), HelpPage.FIELDS).json());
     }
 
     @Override
@@ -117,6 +107,7 @@ public final class CommandDispatcher implements Console {
             help = true;
             typed.remove("help");
         }
+        boolean listsAll = help && typed.remove("--all");
         if (user.mayAbbreviate()) {
             typed = matcher.expandAbbreviations(typed);
         }
@@ -126,10 +117,13 @@ public final class CommandDispatcher implements Console {
             command = find(typed);
         }
         if (help) {
-            return help(
-                    command != null && command.path().size() == typed.size() ? command : null,
-                    typed,
-                    user.mayAbbreviate() ? "--json and --help" : "--json, --help and --node DIR");
+            boolean inShell = !user.mayAbbreviate();
+            ScreenHelp screen = json || listsAll || unknownCommand != null || !terminal.isScreen()
+                    ? null
+                    : new ScreenHelp(
+                            inShell, text -> inShell ? suggestedCommands.forShell(text, invocation.program()) : text);
+            String options = inShell ? "--json, --help and --node DIR" : "--json and --help";
+            return new CommandResult<>(HelpPage.of(matcher, typed, options, screen), HelpPage.FIELDS);
         }
         if (command == null) {
             throw unknownCommand == null ? matcher.unknown(typed) : new ConsoleException(unknownCommand);
@@ -245,45 +239,5 @@ public final class CommandDispatcher implements Console {
                 + (suggestions.isEmpty()
                         ? "usage: " + command.line()
                         : "did you mean " + SpellingSuggestions.alternatives(suggestions) + "?"));
-    }
-
-    /**
-     * Returns the help for the commands that begin with the typed words.
-     *
-     * @param options the options that all commands accept
-     */
-    private CommandResult<?> help(@Nullable ConsoleCommand<?> command, List<String> typed, String options)
-            throws ConsoleException {
-        List<ConsoleCommand<?>> shown = matcher.under(typed);
-        if (shown.isEmpty()) {
-            ConsoleCommand<?> found = find(typed);
-            if (found == null) {
-                throw matcher.unknown(typed);
-            }
-            shown = List.of(found);
-        }
-        int width = shown.stream()
-                .mapToInt(candidate -> candidate.line().length())
-                .filter(length -> length <= MAX_USAGE_COLUMNS)
-                .max()
-                .orElse(0);
-        StringBuilder text = new StringBuilder();
-        for (ConsoleCommand<?> candidate : shown) {
-            text.append(candidate.line())
-                    .append(" ".repeat(Math.max(0, width - candidate.line().length()) + 2))
-                    .append(candidate.summary())
-                    .append('\n');
-        }
-        if (command != null) {
-            command.usage()
-                    .byFileOption()
-                    .keySet()
-                    .forEach(option -> text.append(option + " FILE reads the " + Usage.fieldOf(option)
-                            + " from a file, or with - from standard input.\n"));
-        }
-        if (command == null || shown.size() > 1) {
-            text.append("Every command accepts " + options + ".\n");
-        }
-        return new CommandResult<>(new HelpPage(text.toString(), shown), HELP_PAGE);
     }
 }

@@ -28,6 +28,11 @@ public record PkiFileResolvingTerminal(Terminal terminal, PkiDirectory area, Fil
     }
 
     @Override
+    public boolean isScreen() throws IOException {
+        return terminal.isScreen();
+    }
+
+    @Override
     public void out(String text) throws IOException {
         terminal.out(text);
     }

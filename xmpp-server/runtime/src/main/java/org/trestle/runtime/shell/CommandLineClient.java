@@ -128,7 +128,9 @@ public final class CommandLineClient {
                 || (program.equals("trestle") && commandLine.equals(List.of("version")))) {
             return version();
         }
-        if (program.equals("trestle") && asksForHelp(commandLine) && commandLine.size() < 2) {
+        if (program.equals("trestle")
+                && asksForHelp(commandLine)
+                && (commandLine.contains("--all") ? commandLine.size() == 2 : commandLine.size() < 2 && !isScreen())) {
             out.write(utf8(USAGE));
         }
         if (program.equals("trestle")
@@ -177,6 +179,12 @@ public final class CommandLineClient {
                 || commandLine.contains("-h")
                 || commandLine.get(0).equals("help")
                 || commandLine.get(commandLine.size() - 1).equals("help");
+    }
+
+    /** Returns whether this process runs on a terminal. Without the launcher's property, some Java versions always have a console. */
+    @SuppressWarnings("SystemConsoleNull")
+    public static boolean isScreen() {
+        return "java.base".equals(System.getProperty("jdk.console")) && System.console() != null;
     }
 
     private static boolean isManual(String word) {
@@ -275,6 +283,8 @@ public final class CommandLineClient {
                         ByteBuffer.wrap(parts[1]).getLong());
             } else if (type == ConsoleFrames.VARIABLE) {
                 answer = variable(ConsoleFrames.text(request));
+            } else if (type == ConsoleFrames.IS_SCREEN) {
+                answer = new byte[isScreen() ? 1 : 0];
             } else if (type == ConsoleFrames.LIST) {
                 answer = OperatorFileReader.list(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.CREATE) {

@@ -45,6 +45,9 @@ final class ConsoleFrames {
     /** From node to client: read an environment variable. */
     static final byte VARIABLE = 'v';
 
+    /** Asks whether the output goes to a terminal. The answer is empty if it does not. */
+    static final byte IS_SCREEN = 's';
+
     /**
      * The frame types with which the node writes a file on the client's side. {@code CREATE} carries the name and
      * whether an existing file may be replaced, {@code CONTENT} appends data and gets no reply, and {@code FINISH}

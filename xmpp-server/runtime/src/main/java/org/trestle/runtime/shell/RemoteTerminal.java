@@ -36,6 +36,15 @@ final class RemoteTerminal implements Terminal {
     }
 
     @Override
+    public boolean isScreen() throws IOException {
+        try {
+            return ask(ConsoleFrames.IS_SCREEN, new byte[0]).length > 0;
+        } catch (ConsoleException olderProgram) {
+            return false;
+        }
+    }
+
+    @Override
     public void out(String text) throws IOException {
         ConsoleFrames.send(channel, ConsoleFrames.OUT, text);
     }

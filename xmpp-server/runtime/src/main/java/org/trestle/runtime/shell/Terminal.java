@@ -16,6 +16,11 @@ public interface Terminal {
 
     void err(String text) throws IOException;
 
+    /** Returns whether the output goes to a terminal, and not to a pipe or a file. */
+    default boolean isScreen() throws IOException {
+        return false;
+    }
+
     /**
      * Streams output while the command runs; an empty text checks that the client is still connected. Transports that
      * send only complete responses do not support it.
