@@ -1,13 +1,28 @@
-// Tests the modules of the call page that do not touch the page. Usage: node --test page-logic.test.mjs
+// Tests the modules of the web pages that do not touch the page. Usage: node --test page-logic.test.mjs
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import ICAL from "ical.js";
+import { valueTicks } from "../../../../../xmpp-server/admin/src/main/resources/web/admin/dashboard/axes.js";
 import { calendarFile } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/calendar.js";
 import { splitLinks } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/links.js";
 import { assess, QualityRating } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/quality.js";
 import { selectIceServers } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/relays.js";
 import { selectCodecs } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/senders.js";
 import { simulcastEncodings } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/simulcast.js";
+import { formatLogTime, formatRate, formatTime, formatTimeOfDay } from "../../../../../xmpp-server/admin/src/main/resources/web/shared/i18n.js";
+
+test("all times use the same clock", () => {
+  const at = new Date(2027, 2, 1, 15, 4, 5, 60);
+  assert.deepEqual([formatTimeOfDay(at), formatTime(at, at), formatLogTime(at)], ["15:04", "15:04:05", "15:04:05.060"]);
+  assert.match(formatTime(at, 0), /^Mar 1, 2027.* 15:04$/);
+});
+
+test("a rate has at most two decimal places, also on an axis", () => {
+  assert.deepEqual([0, 0.000102, 0.0167, 0.333, 12.345, 25_300].map(formatRate), ["0", "< 0.01", "0.02", "0.33", "12.3", "25.3K"]);
+  for (let peak = 1e-6; peak < 100; peak *= 1.3) {
+    for (const tick of valueTicks(peak)) assert.ok(Math.abs(Number(formatRate(tick)) - tick) < 1e-9, `${tick} for ${peak}`);
+  }
+});
 
 test("a calendar program reads back any meeting name", () => {
   const link = "https://join.example.com/join/1000?secret=a-b_c", start = new Date("2027-03-28T00:30:00Z");

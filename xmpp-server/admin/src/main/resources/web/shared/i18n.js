@@ -73,6 +73,22 @@ const locale = () => (language === 'ar' ? 'ar-u-nu-latn' : language);
 export const formatNumber = (value, options) => new Intl.NumberFormat(locale(), options).format(value);
 
 /**
+ * Formats a rate with at most three significant digits and two decimal places.
+ * @param {number} value
+ */
+export function formatRate(value) {
+  if (value > 0 && value < 0.01) return `< ${formatNumber(0.01)}`;
+  return formatNumber(value, value < 1 ? {maximumFractionDigits: 2} : {maximumSignificantDigits: 3, notation: value >= 10_000 ? 'compact' : 'standard'});
+}
+
+/**
+ * All times use the 24-hour clock, as the node's log does, and differ only in their precision.
+ * @param {string | number | Date} at
+ * @param {Intl.DateTimeFormatOptions} [more] the fields besides the hour and the minute
+ */
+export const formatTimeOfDay = (at, more) => new Intl.DateTimeFormat(locale(), {hour: '2-digit', minute: '2-digit', hourCycle: 'h23', ...more}).format(new Date(at));
+
+/**
  * Formats a timestamp, omitting the date if it is today.
  * @param {string | number | Date} at
  * @param {number | string} [knownDay] a time whose date the reader knows
@@ -80,23 +96,17 @@ export const formatNumber = (value, options) => new Intl.NumberFormat(locale(), 
 export function formatTime(at, knownDay = Date.now()) {
   const date = new Date(at);
   const sameDay = date.toDateString() === new Date(knownDay).toDateString();
-  return new Intl.DateTimeFormat(locale(), sameDay ? {timeStyle: 'medium'} : {dateStyle: 'medium', timeStyle: 'short'}).format(date);
+  return formatTimeOfDay(date, sameDay ? {second: '2-digit'} : {year: 'numeric', month: 'short', day: 'numeric'});
 }
 
 /**
  * Formats the time of day with milliseconds and a fixed width, for log lines.
  * @param {string} at
  */
-export const formatLogTime = (at) => new Intl.DateTimeFormat('en-GB', {hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3}).format(new Date(at));
+export const formatLogTime = (at) => formatTimeOfDay(at, {second: '2-digit', fractionalSecondDigits: 3});
 
 /** @param {string} at */
 export const formatDate = (at) => new Intl.DateTimeFormat(locale(), {dateStyle: 'long'}).format(new Date(at));
-
-/**
- * Formats hours and minutes in a short form, for the axis of a chart.
- * @param {number} at
- */
-export const formatTimeOfDay = (at) => new Intl.DateTimeFormat(locale(), {hour: '2-digit', minute: '2-digit', hourCycle: 'h23'}).format(at);
 
 const BYTE_UNITS = /** @type {const} */ (['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte']);
 

@@ -1,6 +1,6 @@
 // The activity charts, with their axes and a choice of time range. They share one cursor, which marks the same time in each.
 import {el, fill, svg} from '../../shared/dom.js';
-import {formatNumber, formatSeconds, formatTime, formatTimeOfDay, t} from '../../shared/i18n.js';
+import {formatRate, formatSeconds, formatTime, formatTimeOfDay, t} from '../../shared/i18n.js';
 import {query} from '../api.js';
 import {timeTicks, valueTicks} from './axes.js';
 
@@ -22,9 +22,6 @@ const SIZE = 1000;
 const CHARTS = [
   {key: 'stanzas', text: 'rate.stanzas', factor: 1}, {key: 'logins', text: 'rate.logins', factor: 60},
   {key: 'bytesRelayed', text: 'rate.relayed', factor: 8 / 1e6}, {key: 'refusals', text: 'rate.refusals', factor: 60}];
-
-/** @param {number} value */
-const short = (value) => formatNumber(value, {maximumSignificantDigits: 3, notation: value >= 10_000 ? 'compact' : 'standard'});
 
 /**
  * Creates the charts and their range selector, and updates them until `signal` is aborted.
@@ -129,17 +126,17 @@ function chart(key, name, values, {start, end, times, events}) {
       svg('path', {class: 'area', d: `M${x(times[0])} ${SIZE}L${points}V${SIZE}Z`}),
       svg('path', {class: 'event', d: events.map(vertical).join('')}),
       svg('path', {class: 'line', d: `M${points}h0`}), cursor),
-    ...ticks.map((value) => svg('text', {class: 'value-label', x: -8, y: percent(y(value)), dy: 4, 'text-anchor': 'end'}, short(value))),
+    ...ticks.map((value) => svg('text', {class: 'value-label', x: -8, y: percent(y(value)), dy: 4, 'text-anchor': 'end'}, formatRate(value))),
     ...labelledTimes.map((at) => svg('text', {class: 'time-label', x: percent(x(at)), y: '100%', dy: 18, 'text-anchor': 'middle'}, formatTimeOfDay(at))));
   return {
     figure: el('figure', {class: 'rate'}, el('figcaption', {}, el('span', {}, name), caption, reading), el('div', {class: 'frame'}, plot)),
     /** @param {number} index */
     select(index) {
       const shown = index < 0 ? values.length - 1 : index;
-      fill(reading, short(values[shown]));
-      fill(caption, index < 0 ? t('rate.peak', {most: short(peak)}) : formatTime(times[index]));
+      fill(reading, formatRate(values[shown]));
+      fill(caption, index < 0 ? t('rate.peak', {most: formatRate(peak)}) : formatTime(times[index]));
       cursor.setAttribute('d', index < 0 ? '' : vertical(times[index]));
       plot.setAttribute('aria-valuenow', String(shown));
-      plot.setAttribute('aria-valuetext', `${formatTime(times[shown])}: ${short(values[shown])}`);
+      plot.setAttribute('aria-valuetext', `${formatTime(times[shown])}: ${formatRate(values[shown])}`);
     }};
 }
