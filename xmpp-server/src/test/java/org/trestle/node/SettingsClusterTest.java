@@ -198,6 +198,10 @@ final class SettingsClusterTest {
                 turn name turn.example.com
                 xmpp disable
                 xmpp enable
+                xmpp drain other.example.com
+                xmpp drain off
+                node drain --force
+                node drain off
                 """;
         for (String line : lines.lines().toList()) {
             assertTrue(operator.run(node, line + " --json").contains("\"changed\":true"), line);

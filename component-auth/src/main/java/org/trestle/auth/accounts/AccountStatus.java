@@ -24,7 +24,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean 
     public static final AccountStatus DEFAULT = new AccountStatus(false, null);
 
     /** The table of account statuses, keyed by bare JID. An account without a row has the status {@link #DEFAULT}. */
-    static final String TABLE = Accounts.DATA_TABLE_PREFIX + "standing";
+    public static final String TABLE = Accounts.DATA_TABLE_PREFIX + "standing";
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int DISABLED = 1;

@@ -33,8 +33,8 @@ public final class NodeHooks {
 
     private final List<Supplier<List<SiteService>>> siteServices = new CopyOnWriteArrayList<>();
     private volatile UserNameArguments userNames = new UserNameArguments(() -> null, jid -> false);
-    private volatile Function<String, ConsoleCommand.ChangeDetector> changeDetectors =
-            words -> ConsoleCommand.ChangeDetector.ALWAYS;
+    private volatile Function<ConsoleCommand<?>, ConsoleCommand.ChangeDetector> changeDetectors =
+            command -> ConsoleCommand.ChangeDetector.ALWAYS;
 
     /** @param shutdown receives the named resources that must be closed when the node stops */
     public NodeHooks(BiConsumer<String, AutoCloseable> shutdown) {
@@ -106,7 +106,7 @@ public final class NodeHooks {
     }
 
     /** Sets how each command, given by its words, finds out whether it has changed something. */
-    public void setChangeDetectors(Function<String, ConsoleCommand.ChangeDetector> detectors) {
+    public void setChangeDetectors(Function<ConsoleCommand<?>, ConsoleCommand.ChangeDetector> detectors) {
         changeDetectors = detectors;
     }
 
@@ -118,8 +118,7 @@ public final class NodeHooks {
     public List<ConsoleCommand<?>> commands() {
         return subsystems.stream()
                 .flatMap(subsystem -> subsystem.commands().stream())
-                .<ConsoleCommand<?>>map(
-                        command -> userNames.applyTo(command).with(changeDetectors.apply(command.words())))
+                .<ConsoleCommand<?>>map(command -> userNames.applyTo(command).with(changeDetectors.apply(command)))
                 .toList();
     }
 

@@ -2,6 +2,7 @@ package org.trestle.feature.devices;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.auth.accounts.AccountStatus;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
@@ -11,6 +12,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -28,13 +30,20 @@ public final class UserAccessCommands {
 
     public static List<CommandDefinition<UserAccessCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
-                        "xmpp user disable",
-                        "<jid>",
-                        "refuses a user's logins and ends the user's sessions; keeps the account and its data",
-                        UserAccessCommands::disable),
-                CommandDefinition.change(
-                        "xmpp user enable", "<jid>", "allows a disabled user to log in", UserAccessCommands::enable),
+                CommandDefinition.changing(
+                        ChangeScope.tables(AccountStatus.TABLE),
+                        CommandDefinition.change(
+                                "xmpp user disable",
+                                "<jid>",
+                                "refuses a user's logins and ends the user's sessions; keeps the account and its data",
+                                UserAccessCommands::disable)),
+                CommandDefinition.changing(
+                        ChangeScope.tables(AccountStatus.TABLE),
+                        CommandDefinition.change(
+                                "xmpp user enable",
+                                "<jid>",
+                                "allows a disabled user to log in",
+                                UserAccessCommands::enable)),
                 CommandDefinition.change(
                         "xmpp user disconnect",
                         "<jid>",

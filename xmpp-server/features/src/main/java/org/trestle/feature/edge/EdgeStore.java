@@ -28,7 +28,7 @@ public final class EdgeStore {
     public static final int MAX_NAMES = 100;
 
     private static final Logger log = LoggerFactory.getLogger(EdgeStore.class);
-    private static final String EDGES = "edges";
+    public static final String EDGES = "edges";
     private static final String NAMES = "edge-names";
 
     private final Tables tables;

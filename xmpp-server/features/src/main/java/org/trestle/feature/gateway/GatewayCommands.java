@@ -23,6 +23,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -107,11 +108,13 @@ final class GatewayCommands {
                                 "<name> [--secret-file FILE]",
                                 "changes the secret of a component, which must then reconnect; keeps its privileges",
                                 GatewayCommands::setSecret)),
-                CommandDefinition.transaction(
-                        "xmpp component convert",
-                        "<name> [--to-callbridge]",
-                        "turns a call bridge into a component, or back; keeps its secret and closes its connections",
-                        GatewayCommands::convert),
+                CommandDefinition.changing(
+                        ChangeScope.tables(GatewayStore.TABLE),
+                        CommandDefinition.transaction(
+                                "xmpp component convert",
+                                "<name> [--to-callbridge]",
+                                "turns a call bridge into a component, or back; keeps its secret and closes its connections",
+                                GatewayCommands::convert)),
                 CommandDefinition.transaction(
                         "xmpp component del",
                         "<name>",

@@ -23,6 +23,7 @@ import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -117,11 +118,13 @@ public final class LdapCommands implements Subsystem {
                                 "logs in as a directory user, and shows each step",
                                 LdapLoginReport.FIELDS,
                                 LdapCommands::test)),
-                CommandDefinition.change(
-                        "xmpp ldap sync",
-                        "<domain> [--adopt] [--suspend-missing] [--keep-data] [--delete-data]",
-                        "synchronizes a domain's accounts with its directory now; the options confirm changes that are never made automatically",
-                        LdapCommands::sync));
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.ACTION,
+                        CommandDefinition.change(
+                                "xmpp ldap sync",
+                                "<domain> [--adopt] [--suspend-missing] [--keep-data] [--delete-data]",
+                                "synchronizes a domain's accounts with its directory now; the options confirm changes that are never made automatically",
+                                LdapCommands::sync)));
     }
 
     @Override

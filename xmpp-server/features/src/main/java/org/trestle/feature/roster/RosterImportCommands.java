@@ -18,6 +18,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
@@ -51,12 +52,14 @@ public final class RosterImportCommands {
     }
 
     public static List<CommandDefinition<RosterImportCommands, ?>> definitions() {
-        return List.of(CommandDefinition.change(
-                "xmpp user import-contacts",
-                "<csv-file>",
-                "imports mutual roster subscriptions from CSV lines of the form jid,contact,contact...",
-                CONTACTS,
-                RosterImportCommands::importAll));
+        return List.of(CommandDefinition.changing(
+                ChangeScope.tables(RosterStore.TABLE),
+                CommandDefinition.change(
+                        "xmpp user import-contacts",
+                        "<csv-file>",
+                        "imports mutual roster subscriptions from CSV lines of the form jid,contact,contact...",
+                        CONTACTS,
+                        RosterImportCommands::importAll)));
     }
 
     private ImportResult importAll(ConsoleRequest request) throws ConsoleException, IOException {

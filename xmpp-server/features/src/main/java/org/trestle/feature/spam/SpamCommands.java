@@ -12,6 +12,7 @@ import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -88,12 +89,14 @@ public final class SpamCommands {
                         SpamCommands::list),
                 // This command requires write permission although it changes nothing, because it shows private
                 // messages.
-                CommandDefinition.change(
-                        "xmpp spam show",
-                        "<id>",
-                        "shows a report with the reporter's comment and the reported message",
-                        DETAILS,
-                        SpamCommands::show),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.NOTHING,
+                        CommandDefinition.change(
+                                "xmpp spam show",
+                                "<id>",
+                                "shows a report with the reporter's comment and the reported message",
+                                DETAILS,
+                                SpamCommands::show)),
                 CommandDefinition.change(
                         "xmpp spam del",
                         "<report>",

@@ -16,6 +16,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.TimeArgument;
@@ -44,12 +45,14 @@ public final class TraceCommands {
     }
 
     public static List<CommandDefinition<TraceCommands, ?>> definitions() {
-        return List.of(CommandDefinition.change(
-                "xmpp trace",
-                "<peer> [--for TIME] [--limit COUNT] [--bodies]",
-                "follows the stanzas of a call bridge, gateway or user on all nodes, without credentials; --bodies: shows the texts of messages",
-                TraceOutput.FIELDS,
-                TraceCommands::trace));
+        return List.of(CommandDefinition.changing(
+                ChangeScope.Fixed.NOTHING,
+                CommandDefinition.change(
+                        "xmpp trace",
+                        "<peer> [--for TIME] [--limit COUNT] [--bodies]",
+                        "follows the stanzas of a call bridge, gateway or user on all nodes, without credentials; --bodies: shows the texts of messages",
+                        TraceOutput.FIELDS,
+                        TraceCommands::trace)));
     }
 
     private TraceOutput trace(ConsoleRequest request) throws ConsoleException, IOException {

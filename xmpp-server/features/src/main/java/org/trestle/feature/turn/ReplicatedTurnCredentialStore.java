@@ -38,17 +38,17 @@ public final class ReplicatedTurnCredentialStore implements AutoCloseable {
     /** The maximum number of static users. Every node keeps all of them in memory. */
     public static final int MAX_USERS = 10_000;
 
-    private static final String USERS = "turn-users";
-    private static final String KEYS = "turn-keys";
+    static final String USERS = "turn-users";
+    static final String KEYS = "turn-keys";
 
     /**
      * The name of the replicated table that holds the automatically generated shared key. The leading dot means that a
      * node may discard its rows in this table when it joins another cluster.
      */
-    private static final String GENERATED_KEYS = ".turn-keys";
+    static final String GENERATED_KEYS = ".turn-keys";
 
     private static final String RELAYS = ".turn-relays";
-    private static final String SETTINGS = "turn-settings";
+    static final String SETTINGS = "turn-settings";
     private static final String REALM = "realm";
     private static final String LIFETIME_KEY = "lifetime";
 

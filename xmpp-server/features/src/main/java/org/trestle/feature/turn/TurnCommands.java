@@ -10,6 +10,7 @@ import org.trestle.feature.turn.ClusterRelayProber.ProbeReport;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.feature.turn.TurnAdminOperations.RelayStatus;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -103,13 +104,20 @@ public final class TurnCommands {
                         (commands, request) -> commands.refusals.all(request)),
                 CommandDefinition.readOnly(
                         "turn relays", "", "lists the relays of the cluster", RELAYS, TurnCommands::relays),
-                CommandDefinition.change(
-                        "turn enable", "", "starts the relay of this node", (commands, request) -> commands.enable()),
-                CommandDefinition.change(
-                        "turn disable",
-                        "[--wait TIME] [--now]",
-                        "refuses new allocations, and stops when the last has ended (after at most 1 h, or TIME)",
-                        TurnCommands::disable),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn enable",
+                                "",
+                                "starts the relay of this node",
+                                (commands, request) -> commands.enable())),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn disable",
+                                "[--wait TIME] [--now]",
+                                "refuses new allocations, and stops when the last has ended (after at most 1 h, or TIME)",
+                                TurnCommands::disable)),
                 CommandDefinition.change(
                         "turn drain",
                         "[--wait TIME]",

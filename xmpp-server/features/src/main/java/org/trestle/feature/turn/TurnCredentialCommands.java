@@ -10,6 +10,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -75,12 +76,14 @@ public final class TurnCredentialCommands {
 
     public static List<CommandDefinition<TurnCredentialCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
-                        "turn credentials",
-                        "<username> <password> <realm>",
-                        "adds a user and sets the realm (legacy syntax); the password is visible on the "
-                                + "command line",
-                        TurnCredentialCommands::all),
+                CommandDefinition.changing(
+                        ChangeScope.tables(ReplicatedTurnCredentialStore.USERS, ReplicatedTurnCredentialStore.SETTINGS),
+                        CommandDefinition.change(
+                                "turn credentials",
+                                "<username> <password> <realm>",
+                                "adds a user and sets the realm (legacy syntax); the password is visible on the "
+                                        + "command line",
+                                TurnCredentialCommands::all)),
                 CommandDefinition.readOnly(
                         "turn credentials list",
                         "[--show-secrets]",
@@ -112,22 +115,29 @@ public final class TurnCredentialCommands {
                         "invalidates all credentials issued for a name so far, also by other programs with "
                                 + "the key; new ones are valid",
                         TurnCredentialCommands::revoke),
-                CommandDefinition.change(
-                        "turn credentials issue",
-                        "<name>",
-                        "issues time-limited credentials like those that clients get",
-                        ISSUED,
-                        TurnCredentialCommands::issue),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.NOTHING,
+                        CommandDefinition.change(
+                                "turn credentials issue",
+                                "<name>",
+                                "issues time-limited credentials like those that clients get",
+                                ISSUED,
+                                TurnCredentialCommands::issue)),
                 CommandDefinition.change(
                         "turn credentials lifetime",
                         "<time>",
                         "sets the lifetime of new credentials (default 12h)",
                         TurnCredentialCommands::lifetime),
-                CommandDefinition.change(
-                        "turn short_term_credentials",
-                        "<shared-secret> <realm>",
-                        "activates a key and sets the realm (legacy syntax)",
-                        TurnCredentialCommands::shortTerm),
+                CommandDefinition.changing(
+                        ChangeScope.tables(
+                                ReplicatedTurnCredentialStore.KEYS,
+                                ReplicatedTurnCredentialStore.GENERATED_KEYS,
+                                ReplicatedTurnCredentialStore.SETTINGS),
+                        CommandDefinition.change(
+                                "turn short_term_credentials",
+                                "<shared-secret> <realm>",
+                                "activates a key and sets the realm (legacy syntax)",
+                                TurnCredentialCommands::shortTerm)),
                 CommandDefinition.change(
                         "turn short_term_credentials_mode",
                         "<enable|disable>",

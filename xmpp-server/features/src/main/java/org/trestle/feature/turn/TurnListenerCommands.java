@@ -8,6 +8,7 @@ import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.config.HostName;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -36,43 +37,57 @@ public final class TurnListenerCommands {
 
     public static List<CommandDefinition<TurnListenerCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.change(
-                        "turn listen",
-                        "<interface>…",
-                        "listens on these interfaces or addresses; the word none restores the configured ones",
-                        TurnListenerCommands::listen),
-                CommandDefinition.change(
-                        "turn tls",
-                        "<port>",
-                        "sets the port for TLS and DTLS; none: no separate port",
-                        TurnListenerCommands::tls),
-                CommandDefinition.change(
-                        "turn name",
-                        "<name>",
-                        "sets the name advertised to browsers for TLS; none: a name in the certificate that "
-                                + "resolves to this relay",
-                        TurnListenerCommands::name),
-                CommandDefinition.change(
-                        "turn certs",
-                        "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
-                        "installs the relay's key and certificate from local files or \"pki list\"; none: "
-                                + "use the node's",
-                        TurnListenerCommands::certs),
-                CommandDefinition.change(
-                        "turn public-ip",
-                        "<address>",
-                        "sets the address that clients see behind a 1:1 NAT, or a DNS name that is looked up regularly; none: the relay's own",
-                        TurnListenerCommands::publicIp),
-                CommandDefinition.change(
-                        "turn high_capacity_mode",
-                        "<enable|disable>",
-                        "accepted for compatibility with old scripts; the relay always uses every core",
-                        TurnListenerCommands::capacity),
-                CommandDefinition.change(
-                        "turn delete public-ip",
-                        "",
-                        "the same as \"turn public-ip none\"",
-                        (commands, request) -> commands.publicAddress("")));
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn listen",
+                                "<interface>…",
+                                "listens on these interfaces or addresses; the word none restores the configured ones",
+                                TurnListenerCommands::listen)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn tls",
+                                "<port>",
+                                "sets the port for TLS and DTLS; none: no separate port",
+                                TurnListenerCommands::tls)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn name",
+                                "<name>",
+                                "sets the name advertised to browsers for TLS; none: a name in the certificate that "
+                                        + "resolves to this relay",
+                                TurnListenerCommands::name)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn certs",
+                                "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
+                                "installs the relay's key and certificate from local files or \"pki list\"; none: "
+                                        + "use the node's",
+                                TurnListenerCommands::certs)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn public-ip",
+                                "<address>",
+                                "sets the address that clients see behind a 1:1 NAT, or a DNS name that is looked up regularly; none: the relay's own",
+                                TurnListenerCommands::publicIp)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn high_capacity_mode",
+                                "<enable|disable>",
+                                "accepted for compatibility with old scripts; the relay always uses every core",
+                                TurnListenerCommands::capacity)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "turn delete public-ip",
+                                "",
+                                "the same as \"turn public-ip none\"",
+                                (commands, request) -> commands.publicAddress(""))));
     }
 
     private Confirmation listen(ConsoleRequest request) throws ConsoleException {

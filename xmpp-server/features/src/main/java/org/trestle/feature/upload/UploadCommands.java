@@ -28,6 +28,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -194,12 +195,14 @@ public final class UploadCommands implements Subsystem {
                         "[--file SIZE] [--account SIZE] [--total SIZE] [--days DAYS] [--force]",
                         "sets the largest file, the quotas of one account and of all, and how long files are kept",
                         UploadCommands::limits),
-                CommandDefinition.change(
-                        "xmpp upload list",
-                        "[<jid>|<domain>] [--limit COUNT] [--offset COUNT] [--lost]",
-                        "lists the uploaded files with their secret links, largest first; --lost: only those that cannot be read",
-                        FILES,
-                        UploadCommands::list),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.NOTHING,
+                        CommandDefinition.change(
+                                "xmpp upload list",
+                                "[<jid>|<domain>] [--limit COUNT] [--offset COUNT] [--lost]",
+                                "lists the uploaded files with their secret links, largest first; --lost: only those that cannot be read",
+                                FILES,
+                                UploadCommands::list)),
                 CommandDefinition.change(
                         "xmpp upload del",
                         "<link-or-jid> [--force]",

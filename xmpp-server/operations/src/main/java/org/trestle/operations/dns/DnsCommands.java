@@ -27,6 +27,7 @@ import org.trestle.operations.dns.DnsCheck.Report;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.operations.dns.ExpectedRecords.ZoneRecord;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -180,26 +181,34 @@ public final class DnsCommands implements Subsystem {
                         DnsCommands::lookup),
                 CommandDefinition.change(
                         "dns flush", "", "clears this node's DNS cache", (commands, request) -> commands.flush()),
-                CommandDefinition.change(
-                        "dns add forwardzone",
-                        DOMAIN_AND_SERVER,
-                        "sends queries for a domain to this server; the domain . matches all other names",
-                        (commands, request) -> commands.zone(request, true)),
-                CommandDefinition.change(
-                        "dns del forwardzone",
-                        DOMAIN_AND_SERVER,
-                        "removes a forward zone",
-                        (commands, request) -> commands.zone(request, false)),
-                CommandDefinition.change(
-                        "dns add rr",
-                        "<record>…",
-                        "adds a local record that overrides DNS on this node",
-                        (commands, request) -> commands.record(request, true)),
-                CommandDefinition.change(
-                        "dns del rr",
-                        "<record>…",
-                        "removes a local record",
-                        (commands, request) -> commands.record(request, false)));
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "dns add forwardzone",
+                                DOMAIN_AND_SERVER,
+                                "sends queries for a domain to this server; the domain . matches all other names",
+                                (commands, request) -> commands.zone(request, true))),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "dns del forwardzone",
+                                DOMAIN_AND_SERVER,
+                                "removes a forward zone",
+                                (commands, request) -> commands.zone(request, false))),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "dns add rr",
+                                "<record>…",
+                                "adds a local record that overrides DNS on this node",
+                                (commands, request) -> commands.record(request, true))),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "dns del rr",
+                                "<record>…",
+                                "removes a local record",
+                                (commands, request) -> commands.record(request, false))));
     }
 
     /**

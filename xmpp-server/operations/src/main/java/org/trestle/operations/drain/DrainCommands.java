@@ -42,19 +42,23 @@ public final class DrainCommands implements Subsystem {
                         "shows this node's sessions, call bridges and relayed calls, and whether it is draining",
                         NodeDrainReport.FIELDS,
                         (commands, request) -> commands.drain.report()),
-                CommandDefinition.change(
-                        "node drain",
-                        "[<on|off>] [--wait [TIME]] [--force]",
-                        "drains this node before a shutdown: moves leadership, clients, call bridges and new "
-                                + "calls to other nodes; --wait: waits until it is empty",
-                        NodeDrainReport.FIELDS,
-                        DrainCommands::drain),
-                CommandDefinition.change(
-                        "node undrain",
-                        "",
-                        "ends a drain; the node accepts clients, call bridges and calls again",
-                        NodeDrainReport.FIELDS,
-                        (commands, request) -> commands.undrain()));
+                CommandDefinition.changingValue(
+                        DrainCommands::isDrainRequested,
+                        CommandDefinition.change(
+                                "node drain",
+                                "[<on|off>] [--wait [TIME]] [--force]",
+                                "drains this node before a shutdown: moves leadership, clients, call bridges and new "
+                                        + "calls to other nodes; --wait: waits until it is empty",
+                                NodeDrainReport.FIELDS,
+                                DrainCommands::drain)),
+                CommandDefinition.changingValue(
+                        DrainCommands::isDrainRequested,
+                        CommandDefinition.change(
+                                "node undrain",
+                                "",
+                                "ends a drain; the node accepts clients, call bridges and calls again",
+                                NodeDrainReport.FIELDS,
+                                (commands, request) -> commands.undrain())));
     }
 
     private NodeDrainReport drain(ConsoleRequest request) throws ConsoleException {
@@ -74,6 +78,10 @@ public final class DrainCommands implements Subsystem {
         }
         drain.start(request.has(FORCE), timeout);
         return request.has(WAIT) ? awaitEmpty(request, timeout) : drain.report();
+    }
+
+    private boolean isDrainRequested() {
+        return drain.isRequested();
     }
 
     private NodeDrainReport undrain() throws ConsoleException {

@@ -156,6 +156,11 @@ public final class NodeDrain {
         }
     }
 
+    /** Returns whether an operator has drained this node itself, and not only its site. */
+    boolean isRequested() {
+        return requested;
+    }
+
     private boolean isSiteDraining() {
         return sites.isInEffect(site());
     }

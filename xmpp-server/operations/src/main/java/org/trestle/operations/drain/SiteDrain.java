@@ -165,6 +165,10 @@ public final class SiteDrain implements AutoCloseable {
         return true;
     }
 
+    List<String> drainedSites() {
+        return sites.all();
+    }
+
     private void requireKnown(String site) throws ConsoleException {
         Set<String> known = new TreeSet<>();
         cluster.status().peers().forEach(peer -> known.add(peer.placement().site()));

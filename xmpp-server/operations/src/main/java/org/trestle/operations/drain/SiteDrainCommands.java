@@ -41,18 +41,22 @@ public final class SiteDrainCommands implements Subsystem {
 
     public static List<CommandDefinition<SiteDrainCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.transaction(
-                        "site drain",
-                        "<site> [--wait [TIME]] [--force]",
-                        "empties a site for maintenance: moves leadership, clients and calls to the other sites, and drains its edges; "
-                                + "--wait: waits until it is empty",
-                        SiteDrainReport.FIELDS,
-                        SiteDrainCommands::drain),
-                CommandDefinition.change(
-                        "site undrain",
-                        "<site>",
-                        "ends the drain of a site; it accepts clients and calls again",
-                        SiteDrainCommands::undrain));
+                CommandDefinition.changingValue(
+                        SiteDrainCommands::drainedSites,
+                        CommandDefinition.transaction(
+                                "site drain",
+                                "<site> [--wait [TIME]] [--force]",
+                                "empties a site for maintenance: moves leadership, clients and calls to the other sites, and drains its edges; "
+                                        + "--wait: waits until it is empty",
+                                SiteDrainReport.FIELDS,
+                                SiteDrainCommands::drain)),
+                CommandDefinition.changingValue(
+                        SiteDrainCommands::drainedSites,
+                        CommandDefinition.change(
+                                "site undrain",
+                                "<site>",
+                                "ends the drain of a site; it accepts clients and calls again",
+                                SiteDrainCommands::undrain)));
     }
 
     private SiteDrainReport drain(ConsoleRequest request) throws ConsoleException {
@@ -77,6 +81,10 @@ public final class SiteDrainCommands implements Subsystem {
             now = drain.report(site);
         }
         return now;
+    }
+
+    private List<String> drainedSites() {
+        return drain.drainedSites();
     }
 
     private Confirmation undrain(ConsoleRequest request) throws ConsoleException {

@@ -12,6 +12,7 @@ import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.config.HoconValue;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -85,12 +86,14 @@ public final class SettingsCommands {
                                 .withText(printed -> ""),
                         SettingsCommands::export),
                 // This command requires write permission although it changes nothing, because it compares secrets.
-                CommandDefinition.change(
-                        "settings diff",
-                        ApplyOptions.USAGE,
-                        "checks a settings file, and shows what applying it would change",
-                        report("differs", "Settings that differ: "),
-                        SettingsCommands::diff),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.NOTHING,
+                        CommandDefinition.change(
+                                "settings diff",
+                                ApplyOptions.USAGE,
+                                "checks a settings file, and shows what applying it would change",
+                                report("differs", "Settings that differ: "),
+                                SettingsCommands::diff)),
                 CommandDefinition.change(
                         "settings apply",
                         ApplyOptions.USAGE,

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.net.RemoteServerTrustManager;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -92,32 +93,40 @@ public final class SyslogCommands implements Subsystem {
 
     private static List<CommandDefinition<SyslogCommands, ?>> ownDefinitions() {
         return List.of(
-                CommandDefinition.change(
-                        "syslog server add",
-                        "<host> [<port>] [<bundle>] [--transport TRANSPORT]",
-                        "adds a syslog server for this node, over tcp, udp or tls; bundle: the CA of its certificate",
-                        SyslogCommands::add),
-                CommandDefinition.change(
-                        "syslog server del",
-                        "<host> [<port>]",
-                        "removes a syslog server from this node",
-                        SyslogCommands::delete),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "syslog server add",
+                                "<host> [<port>] [<bundle>] [--transport TRANSPORT]",
+                                "adds a syslog server for this node, over tcp, udp or tls; bundle: the CA of its certificate",
+                                SyslogCommands::add)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "syslog server del",
+                                "<host> [<port>]",
+                                "removes a syslog server from this node",
+                                SyslogCommands::delete)),
                 CommandDefinition.readOnly(
                         "syslog server list",
                         "",
                         "lists this node's syslog servers and whether they are reachable",
                         SERVERS,
                         (commands, request) -> commands.servers()),
-                CommandDefinition.change(
-                        "syslog enable",
-                        "",
-                        "starts sending the log to the syslog servers",
-                        (commands, request) -> commands.enable(true)),
-                CommandDefinition.change(
-                        "syslog disable",
-                        "",
-                        "stops sending the log, and keeps the list of servers",
-                        (commands, request) -> commands.enable(false)));
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "syslog enable",
+                                "",
+                                "starts sending the log to the syslog servers",
+                                (commands, request) -> commands.enable(true))),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "syslog disable",
+                                "",
+                                "stops sending the log, and keeps the list of servers",
+                                (commands, request) -> commands.enable(false))));
     }
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {

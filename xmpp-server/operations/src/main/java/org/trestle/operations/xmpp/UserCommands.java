@@ -14,6 +14,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -22,6 +23,7 @@ import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.ProgressReporter;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.session.Sessions;
 
 /** The {@code xmpp user} commands, which manage the cluster's user accounts. */
 public final class UserCommands {
@@ -61,18 +63,22 @@ public final class UserCommands {
                                 UserCommands::passwd)),
                 CommandDefinition.change(
                         "xmpp user del", "<jid>", "removes a user and ends the user's sessions", UserCommands::del),
-                CommandDefinition.change(
-                        "xmpp user import",
-                        "<csv-file> [--dry-run]",
-                        "imports users from CSV lines of the form jid,password; existing users are not changed",
-                        UserImportResult.FIELDS,
-                        (commands, request) -> commands.importAll(request, false)),
-                CommandDefinition.change(
-                        "xmpp user import-passwords",
-                        "<csv-file> [--dry-run]",
-                        "like import, but also sets the passwords of existing users",
-                        UserImportResult.FIELDS,
-                        (commands, request) -> commands.importAll(request, true)));
+                CommandDefinition.changing(
+                        ChangeScope.tables(Sessions.ACCOUNTS),
+                        CommandDefinition.change(
+                                "xmpp user import",
+                                "<csv-file> [--dry-run]",
+                                "imports users from CSV lines of the form jid,password; existing users are not changed",
+                                UserImportResult.FIELDS,
+                                (commands, request) -> commands.importAll(request, false))),
+                CommandDefinition.changing(
+                        ChangeScope.tables(Sessions.ACCOUNTS),
+                        CommandDefinition.change(
+                                "xmpp user import-passwords",
+                                "<csv-file> [--dry-run]",
+                                "like import, but also sets the passwords of existing users",
+                                UserImportResult.FIELDS,
+                                (commands, request) -> commands.importAll(request, true))));
     }
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {

@@ -2,6 +2,7 @@ package org.trestle.operations.xmpp;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -16,6 +17,7 @@ import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.operations.cluster.ClusterLeaveProcedure;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -135,17 +137,21 @@ public final class XmppCommands {
                                 + "serving clients",
                         STATUS_FIELDS,
                         XmppCommands::status),
-                CommandDefinition.change(
-                        "xmpp enable",
-                        "",
-                        "starts XMPP on this node",
-                        CheckResult.FIELDS,
-                        (commands, request) -> commands.enable()),
-                CommandDefinition.change(
-                        "xmpp disable",
-                        "",
-                        "stops XMPP on this node; the node stays in the cluster",
-                        (commands, request) -> commands.disable()),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "xmpp enable",
+                                "",
+                                "starts XMPP on this node",
+                                CheckResult.FIELDS,
+                                (commands, request) -> commands.enable())),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "xmpp disable",
+                                "",
+                                "stops XMPP on this node; the node stays in the cluster",
+                                (commands, request) -> commands.disable())),
                 CommandDefinition.change(
                         "xmpp restart", "", "restarts XMPP on this node", (commands, request) -> commands.restart()),
                 CommandDefinition.change(
@@ -154,16 +160,20 @@ public final class XmppCommands {
                         "resets to a standalone node: leaves the cluster and deletes call bridges; keeps "
                                 + "domains and users",
                         XmppCommands::reset),
-                CommandDefinition.change(
-                        "xmpp listen",
-                        "<interface>…",
-                        "listens on these interfaces or addresses; the word none restores the configured ones",
-                        XmppCommands::listen),
-                CommandDefinition.change(
-                        "xmpp certs",
-                        "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
-                        "installs this node's TLS key and certificate; none: use a self-signed certificate",
-                        XmppCommands::certs),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "xmpp listen",
+                                "<interface>…",
+                                "listens on these interfaces or addresses; the word none restores the configured ones",
+                                XmppCommands::listen)),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.LOCAL_SETTINGS,
+                        CommandDefinition.change(
+                                "xmpp certs",
+                                "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
+                                "installs this node's TLS key and certificate; none: use a self-signed certificate",
+                                XmppCommands::certs)),
                 CommandDefinition.change(
                         "xmpp max_sessions",
                         "<number>",
@@ -175,11 +185,13 @@ public final class XmppCommands {
                         "<replace|refuse|rename>",
                         "sets what happens when a client binds a resource that is in use, on all nodes",
                         XmppCommands::resourceConflict),
-                CommandDefinition.change(
-                        "xmpp drain",
-                        "<host>|off",
-                        "redirects this node's clients to another host; off: accepts clients again",
-                        XmppCommands::drain),
+                CommandDefinition.changingValue(
+                        XmppCommands::redirectTarget,
+                        CommandDefinition.change(
+                                "xmpp drain",
+                                "<host>|off",
+                                "redirects this node's clients to another host; off: accepts clients again",
+                                XmppCommands::drain)),
                 CommandDefinition.change(
                         "xmpp motd add",
                         "<message>…",
@@ -349,6 +361,10 @@ public final class XmppCommands {
         }
         xmpp.drain(host);
         return Confirmation.of("this node redirects its clients to " + host + " until you run \"xmpp drain off\"");
+    }
+
+    private String redirectTarget() {
+        return Objects.requireNonNullElse(xmpp.drainedTo(), "");
     }
 
     static int parseLimit(String word) throws ConsoleException {

@@ -2,6 +2,7 @@ package org.trestle.runtime.console;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Function;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -16,6 +17,7 @@ import org.trestle.runtime.shell.ConsoleException;
  * @param summary one line of help
  * @param permission the permission that the caller needs
  * @param result the fields of the result
+ * @param scope what the command may change
  */
 public record CommandDefinition<T, R>(
         String words,
@@ -23,7 +25,17 @@ public record CommandDefinition<T, R>(
         String summary,
         ConsoleCommand.Permission permission,
         OutputFields<R> result,
-        Handler<T, R> handler) {
+        Handler<T, R> handler,
+        Function<T, ChangeScope> scope) {
+    private CommandDefinition(
+            String words,
+            Usage usage,
+            String summary,
+            ConsoleCommand.Permission permission,
+            OutputFields<R> result,
+            Handler<T, R> handler) {
+        this(words, usage, summary, permission, result, handler, target -> ChangeScope.Fixed.SETTINGS_SECTIONS);
+    }
 
     /** Executes a command on an instance; usually an unbound method reference. May block. */
     @FunctionalInterface
@@ -81,7 +93,22 @@ public record CommandDefinition<T, R>(
                 command.summary,
                 command.permission,
                 command.result,
-                command.handler);
+                command.handler,
+                command.scope);
+    }
+
+    /** Declares what a command may change. */
+    public static <T, R> CommandDefinition<T, R> changing(ChangeScope scope, CommandDefinition<T, R> command) {
+        return command.with(target -> scope);
+    }
+
+    /** Declares that a command may change this value. */
+    public static <T, R> CommandDefinition<T, R> changingValue(Function<T, ?> value, CommandDefinition<T, R> command) {
+        return command.with(target -> new ChangeScope.Value(() -> value.apply(target)));
+    }
+
+    private CommandDefinition<T, R> with(Function<T, ChangeScope> declared) {
+        return new CommandDefinition<>(words, usage, summary, permission, result, handler, declared);
     }
 
     /** Returns a command that can be described, but fails when it is run. */
@@ -92,6 +119,14 @@ public record CommandDefinition<T, R>(
     }
 
     private ConsoleCommand<R> boundTo(T target) {
-        return new ConsoleCommand<>(words, usage, summary, permission, result, request -> handler.run(target, request));
+        return new ConsoleCommand<>(
+                words,
+                usage,
+                summary,
+                permission,
+                result,
+                request -> handler.run(target, request),
+                scope.apply(target),
+                ConsoleCommand.ChangeDetector.ALWAYS);
     }
 }

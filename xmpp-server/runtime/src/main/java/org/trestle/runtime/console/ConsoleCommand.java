@@ -26,6 +26,7 @@ public record ConsoleCommand<R>(
         Permission permission,
         OutputFields<R> result,
         Action<R> action,
+        ChangeScope scope,
         ChangeDetector changes) {
     /** Is called before a command runs, and returns the test of whether it has changed something. */
     @FunctionalInterface
@@ -84,11 +85,19 @@ public record ConsoleCommand<R>(
             Permission permission,
             OutputFields<R> result,
             Action<R> action) {
-        this(words, usage, summary, permission, result, action, ChangeDetector.ALWAYS);
+        this(
+                words,
+                usage,
+                summary,
+                permission,
+                result,
+                action,
+                ChangeScope.Fixed.SETTINGS_SECTIONS,
+                ChangeDetector.ALWAYS);
     }
 
     public ConsoleCommand<R> with(ChangeDetector detector) {
-        return new ConsoleCommand<>(words, usage, summary, permission, result, action, detector);
+        return new ConsoleCommand<>(words, usage, summary, permission, result, action, scope, detector);
     }
 
     /** Creates a read-only command. */

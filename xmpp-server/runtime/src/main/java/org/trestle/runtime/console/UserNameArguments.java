@@ -29,7 +29,9 @@ public record UserNameArguments(Supplier<@Nullable String> primaryDomain, Predic
                 command.summary(),
                 command.permission(),
                 command.result(),
-                request -> command.action().run(completed(command.usage(), request)));
+                request -> command.action().run(completed(command.usage(), request)),
+                command.scope(),
+                command.changes());
     }
 
     /** Returns the JID for a name without a domain, and any other text unchanged except for surrounding white space. */

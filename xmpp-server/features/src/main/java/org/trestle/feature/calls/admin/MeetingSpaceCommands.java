@@ -19,6 +19,7 @@ import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.feature.groups.Group;
 import org.trestle.feature.groups.GroupStore;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -177,12 +178,14 @@ public final class MeetingSpaceCommands implements Subsystem {
                         "lists the spaces; --search: a part of the name, call ID, URI or owner",
                         LIST,
                         MeetingSpaceCommands::list),
-                CommandDefinition.change(
-                        "space show",
-                        "<space>",
-                        "shows a space, given by name, call ID or URI, with its passcode and join link",
-                        FIELDS,
-                        MeetingSpaceCommands::show),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.NOTHING,
+                        CommandDefinition.change(
+                                "space show",
+                                "<space>",
+                                "shows a space, given by name, call ID or URI, with its passcode and join link",
+                                FIELDS,
+                                MeetingSpaceCommands::show)),
                 CommandDefinition.change(
                         "space set",
                         "<space> [--name NAME] " + FIELD_OPTIONS + " [--new-link]",

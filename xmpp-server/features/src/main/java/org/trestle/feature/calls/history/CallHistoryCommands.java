@@ -33,6 +33,7 @@ import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -160,11 +161,13 @@ public final class CallHistoryCommands {
                         "posts the events of calls to a URL, and shows the secret that signs them",
                         WEBHOOK,
                         CallHistoryCommands::setWebhook),
-                CommandDefinition.change(
-                        "call webhook test",
-                        "",
-                        "posts a request without events from this node",
-                        CallHistoryCommands::testWebhook),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.NOTHING,
+                        CommandDefinition.change(
+                                "call webhook test",
+                                "",
+                                "posts a request without events from this node",
+                                CallHistoryCommands::testWebhook)),
                 CommandDefinition.change(
                         "call webhook del",
                         "[--force]",

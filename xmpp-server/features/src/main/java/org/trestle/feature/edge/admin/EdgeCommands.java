@@ -34,6 +34,7 @@ import org.trestle.net.ServerIdentity;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -105,16 +106,20 @@ public final class EdgeCommands {
                         "<host-name>",
                         "stops serving a name through the edges",
                         EdgeCommands::unpublish),
-                CommandDefinition.transaction(
-                        "edge drain",
-                        "<name>",
-                        "makes an edge refuse new clients and allocations",
-                        (commands, request) -> commands.drain(request, true)),
-                CommandDefinition.transaction(
-                        "edge undrain",
-                        "<name>",
-                        "makes a drained edge accept clients again",
-                        (commands, request) -> commands.drain(request, false)),
+                CommandDefinition.changing(
+                        ChangeScope.tables(EdgeStore.EDGES),
+                        CommandDefinition.transaction(
+                                "edge drain",
+                                "<name>",
+                                "makes an edge refuse new clients and allocations",
+                                (commands, request) -> commands.drain(request, true))),
+                CommandDefinition.changing(
+                        ChangeScope.tables(EdgeStore.EDGES),
+                        CommandDefinition.transaction(
+                                "edge undrain",
+                                "<name>",
+                                "makes a drained edge accept clients again",
+                                (commands, request) -> commands.drain(request, false))),
                 CommandDefinition.change(
                         "edge remove",
                         "<name>",

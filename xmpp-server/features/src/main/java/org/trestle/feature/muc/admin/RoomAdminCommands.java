@@ -21,6 +21,7 @@ import org.trestle.feature.muc.model.Occupant;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -113,12 +114,14 @@ public final class RoomAdminCommands {
                         RoomAdminCommands::list),
                 // This command requires write permission although it changes nothing, because it shows the occupants'
                 // real JIDs.
-                CommandDefinition.change(
-                        "xmpp room show",
-                        "<room>",
-                        "shows the settings, size, affiliations and occupants of a room",
-                        DETAILS,
-                        RoomAdminCommands::show),
+                CommandDefinition.changing(
+                        ChangeScope.Fixed.NOTHING,
+                        CommandDefinition.change(
+                                "xmpp room show",
+                                "<room>",
+                                "shows the settings, size, affiliations and occupants of a room",
+                                DETAILS,
+                                RoomAdminCommands::show)),
                 CommandDefinition.change(
                         "xmpp room destroy",
                         "<room> [--reason TEXT] [--force]",

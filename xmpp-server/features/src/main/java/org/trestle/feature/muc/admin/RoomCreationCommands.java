@@ -8,6 +8,7 @@ import org.trestle.feature.muc.store.RoomCreationSettings;
 import org.trestle.feature.muc.store.RoomCreationSettings.Creators;
 import org.trestle.feature.muc.store.RoomCreationSettings.Defaults;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -16,6 +17,7 @@ import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** The {@code xmpp room} commands that set who may create rooms, and how new rooms are configured. */
 public final class RoomCreationCommands {
@@ -52,11 +54,13 @@ public final class RoomCreationCommands {
                                 + "[--non-anonymous SWITCH] [--archive SWITCH] [--history COUNT]",
                         "changes the configuration that new rooms start with; a switch is on or off",
                         RoomCreationCommands::setDefaults),
-                CommandDefinition.change(
-                        "xmpp room defaults reset",
-                        "",
-                        "restores the built-in configuration of new rooms",
-                        RoomCreationCommands::resetDefaults),
+                CommandDefinition.changing(
+                        ChangeScope.tables(ClusterWideSetting.TABLE),
+                        CommandDefinition.change(
+                                "xmpp room defaults reset",
+                                "",
+                                "restores the built-in configuration of new rooms",
+                                RoomCreationCommands::resetDefaults)),
                 CommandDefinition.readOnly(
                         "xmpp room creators",
                         "",

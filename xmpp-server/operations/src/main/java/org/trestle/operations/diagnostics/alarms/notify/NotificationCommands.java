@@ -3,6 +3,7 @@ package org.trestle.operations.diagnostics.alarms.notify;
 import java.util.List;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.alarms.notify.AlarmNotifier.TestResult;
+import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.OutputFields;
@@ -44,12 +45,14 @@ public final class NotificationCommands implements Subsystem {
     }
 
     public static List<CommandDefinition<NotificationCommands, ?>> definitions() {
-        return List.of(CommandDefinition.change(
-                "xmpp alarms test",
-                "",
-                "sends a test alarm by mail and to the webhook, and shows the responses",
-                ANSWERS,
-                (commands, request) -> commands.test()));
+        return List.of(CommandDefinition.changing(
+                ChangeScope.Fixed.NOTHING,
+                CommandDefinition.change(
+                        "xmpp alarms test",
+                        "",
+                        "sends a test alarm by mail and to the webhook, and shows the responses",
+                        ANSWERS,
+                        (commands, request) -> commands.test())));
     }
 
     private List<TestResult> test() throws ConsoleException {
