@@ -27,6 +27,7 @@ import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.feature.AccountTaskQueue;
+import org.trestle.xmpp.session.Sessions;
 
 /**
  * Issues upload slots (XEP-0363) within the quotas. Each slot is committed to a replicated table, so any node can
@@ -83,10 +84,19 @@ public final class SlotIssuer {
             return CompletableFuture.failedFuture(
                     refusal("too many slot requests are in progress; retry in a moment", null));
         }
-        CompletionStage<UploadRecord> slot =
-                queue.submit(account, () -> reserve(account.toString(), credential, name, size, type));
+        // A request that has waited for its turn must not leave a slot behind the cleanup of a deleted account.
+        boolean hadAccount = exists(account);
+        CompletionStage<UploadRecord> slot = queue.submit(
+                account,
+                () -> hadAccount && !exists(account)
+                        ? CompletableFuture.failedFuture(refusal("the account has been deleted", null))
+                        : reserve(account.toString(), credential, name, size, type));
         return slot.whenComplete((issued, failure) -> pending.release(account.toString()))
                 .thenCompose(issued -> tables.awaitAppliedEverywhere().thenApply(everywhere -> issued));
+    }
+
+    private boolean exists(Jid account) {
+        return tables.get(Sessions.ACCOUNTS, account.toString()) != null;
     }
 
     private CompletionStage<UploadRecord> reserve(
