@@ -2,8 +2,11 @@ package org.trestle.deploy;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
@@ -99,6 +102,17 @@ public final class NodeProcess {
 
     String address() {
         return address;
+    }
+
+    /** Returns the lines of the node's metrics. */
+    List<String> metrics() {
+        try (InputStream in = URI.create("http://" + address() + ":" + sharedPort() + "/metrics")
+                .toURL()
+                .openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     int clientPort() {

@@ -6,10 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,17 +102,11 @@ final class RestartIT {
 
     /** A ping cannot show that a message has arrived, because it waits until the message is archived. */
     private static void awaitUncommittedStanza(NodeProcess node) {
-        HttpClient http = HttpClient.newHttpClient();
-        HttpRequest metrics = HttpRequest.newBuilder(
-                        URI.create("http://" + node.address() + ":" + node.sharedPort() + "/metrics"))
-                .build();
+
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> node + " holds a stanza that awaits its commit",
-                () -> http.sendAsync(metrics, HttpResponse.BodyHandlers.ofLines())
-                        .join()
-                        .body()
-                        .anyMatch(line -> line.matches("budget_used\\{.*routing.*} [1-9].*")));
+                () -> node.metrics().stream().anyMatch(line -> line.matches("budget_used\\{.*routing.*} [1-9].*")));
     }
 
     @Test
