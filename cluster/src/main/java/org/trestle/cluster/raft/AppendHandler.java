@@ -52,7 +52,7 @@ final class AppendHandler {
         this.flusher = CachingRaftLog.flusherOf(raft);
     }
 
-    CompletableFuture<AppendResponse> append(AppendRequest request, long quorumAge) {
+    CompletableFuture<AppendResponse> append(AppendRequest request, long quorumAge, long leaseLimit) {
         announcedCommit = request.commitIndex();
         AppendRequest admitted = guards.admit(request);
         if (admitted == null) {
@@ -68,7 +68,7 @@ final class AppendHandler {
                 readers.refresh();
             }
             if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
-                clock.heardLeader(timers.nanos(), quorumAge);
+                clock.heardLeader(timers.nanos(), quorumAge, leaseLimit);
                 leaderHeard.run();
                 if (response.succeeded()) {
                     matchedTerm = request.term();

@@ -124,7 +124,14 @@ final class AtomixLog implements ReplicatedLog {
         replica = new DeduplicatingStateMachine(settings.stateMachine(), applied, options.halt(), this::changed);
         Predicate<MemberId> abandoned = member -> settings.transport().hasExited(MemberIds.node(member));
         LeaderLossDetector loss = new LeaderLossDetector(timers, clock, this::elect, abandoned, settings.tuning());
-        link = new RaftMessageSender(control, entries, timers, backoff, clock, loss);
+        link = new RaftMessageSender(
+                control,
+                entries,
+                timers,
+                backoff,
+                clock,
+                new MemberClocks(settings.tuning().heartbeatInterval()),
+                loss);
         LongSupplier usable = options.usableSpace();
         space = new DiskSpaceGuard(
                 path,
@@ -204,8 +211,8 @@ final class AtomixLog implements ReplicatedLog {
         raft.addLeaderElectionListener(this::leaderFound);
         compatible.handle(RaftMessageSender.SUBJECT, this::receive);
         commitNotifier.receive(this::advance);
-        lightweightHeartbeats.receive(this::reportedFlushNanos, (term, commit, age, rest) -> {
-            clock.heardLeader(timers.nanos(), age);
+        lightweightHeartbeats.receive(this::reportedFlushNanos, (term, commit, age, rest, leaseLimit) -> {
+            clock.heardLeader(timers.nanos(), age, leaseLimit);
             clock.leaderAnnouncedDelay(timers.nanos(), rest);
             loss.leaderHeard();
             maintenance.election().onHeartbeat();
@@ -327,7 +334,7 @@ final class AtomixLog implements ReplicatedLog {
         return (changesLog
                         ? history.awaitComparison(sender).thenCompose(compared -> handler.serve(sender, message))
                         : handler.serve(sender, message))
-                .thenApply(answer -> RaftCodec.encode(answer, message.second() == RaftCodec.READS_COMPACT));
+                .thenApply(answer -> RaftCodec.encode(answer, message.senderReadsCompact()));
     }
 
     /** Starts an election because the leader is gone. Runs on the Raft thread. */

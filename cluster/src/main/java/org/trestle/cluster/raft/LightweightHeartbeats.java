@@ -90,7 +90,7 @@ final class LightweightHeartbeats {
     /** Handles a heartbeat on a follower. Called on an event loop. */
     @FunctionalInterface
     interface HeartbeatListener {
-        void leader(long term, long commit, long quorumAge, long idleDelay);
+        void leader(long term, long commit, long quorumAge, long idleDelay, long leaseLimit);
     }
 
     /**
@@ -127,17 +127,19 @@ final class LightweightHeartbeats {
             long age = body.readLong();
             long sent = body.readLong();
             if (follows(from, term)) {
-                listener.leader(term, commit, age, readOptional(body, 0));
+                long idleDelay = readOptional(body, 0);
                 slowestFlushNanos = readOptional(body, 0);
+                listener.leader(term, commit, age, idleDelay, readOptional(body, MemberClocks.UNSUPPORTED));
                 transport.send(
                         from,
                         ANSWER,
-                        message(5)
+                        message(6)
                                 .writeLong(term)
                                 .writeLong(sent)
                                 .writeLong(SUPPORTS_IDLE_DELAY)
                                 .writeLong(flushNanos.getAsLong())
-                                .writeLong(CachingRaftLog.flusherOf(raft).disk().flushNanos()));
+                                .writeLong(CachingRaftLog.flusherOf(raft).disk().flushNanos())
+                                .writeLong(timers.nanos()));
             }
             // If this node is not a follower of the sender, it does not answer. The sender then falls back to a full
             // Atomix heartbeat, and learns this node's term from the response.
@@ -155,6 +157,7 @@ final class LightweightHeartbeats {
                 long median = readOptional(body, NO_FLUSH_TIME);
                 long current = readOptional(body, median);
                 diskReports.put(from, new DiskReport(median, Math.max(0, current)));
+                link.recordClock(MemberIds.member(from), readOptional(body, MemberClocks.UNSUPPORTED));
             }
         });
     }
@@ -241,16 +244,18 @@ final class LightweightHeartbeats {
     boolean send(RaftMemberContext member) {
         NodeId node = node(member);
         long now = timers.nanos();
+        long age = link.quorumAge(raft, member.getMember().memberId());
         transport.send(
                 node,
                 HEARTBEAT,
-                message(6)
+                message(7)
                         .writeLong(raft.getTerm())
                         .writeLong(raft.getCommitIndex())
-                        .writeLong(link.quorumAge(raft, member.getMember().memberId()))
+                        .writeLong(age)
                         .writeLong(now)
                         .writeLong(next)
-                        .writeLong(slowestFlushNanos));
+                        .writeLong(slowestFlushNanos)
+                        .writeLong(link.leaseLimit(member.getMember().memberId(), age)));
         Long answered = answers.get(node);
         if (answered == null || overdue(answered, now) || rounds % FULL_HEARTBEAT_EVERY == 0 || isBehind(member)) {
             return false;

@@ -29,6 +29,10 @@ final class QuorumContactTracker {
     private volatile long idleDelay;
     private volatile long idleUntil;
     private final AtomicLong lastQuorumContact = new AtomicLong();
+
+    /** Like {@link #lastQuorumContact}, but as if the leader's messages had taken no time to arrive. */
+    private final AtomicLong reportedContact = new AtomicLong();
+
     private volatile long started;
     private volatile boolean leading;
     /**
@@ -53,14 +57,18 @@ final class QuorumContactTracker {
     /**
      * Records that a message from the leader arrived at {@code now}. The message reports that the leader's last contact
      * with a quorum was {@code age} nanoseconds ago.
+     *
+     * @param leaseLimit see {@link MemberClocks#leaseLimit}
      */
-    void heardLeader(long now, long age) {
+    void heardLeader(long now, long age, long leaseLimit) {
         if (!everHeard) {
             idleUntil = now;
         }
         leaderHeard = now;
         everHeard = true;
-        lastQuorumContact.accumulateAndGet(now - Math.max(0, age), Math::max);
+        long reported = now - Math.max(0, age);
+        reportedContact.accumulateAndGet(reported, Math::max);
+        lastQuorumContact.accumulateAndGet(Math.min(reported, leaseLimit), Math::max);
     }
 
     /**
@@ -94,7 +102,7 @@ final class QuorumContactTracker {
      * old, but less than twice that. An even older contact means that this node itself was disconnected or paused.
      */
     boolean leaderLags(long now, Duration election) {
-        long lag = now - lastQuorumContact.get() - 2 * idleDelay;
+        long lag = now - Math.max(reportedContact.get(), lastQuorumContact.get()) - 2 * idleDelay;
         return !leading
                 && lag > MAX_LAG_TIMEOUTS * election.toNanos()
                 && lag < 2 * MAX_LAG_TIMEOUTS * election.toNanos();

@@ -1,5 +1,8 @@
 package org.trestle.cluster.raft;
 
+import io.atomix.protocols.raft.protocol.AppendResponse;
+import io.atomix.protocols.raft.protocol.InstallResponse;
+import io.atomix.protocols.raft.protocol.VoteResponse;
 import io.atomix.utils.serializer.Serializer;
 import java.nio.ByteBuffer;
 
@@ -18,6 +21,9 @@ final class RaftCodec {
      */
     static final long READS_COMPACT = 1;
 
+    /** The value of {@link Envelope#first} in a response whose second field is a reading for {@link MemberClocks}. */
+    static final long HAS_CLOCK = -1;
+
     private static final byte COMPACT_VERSION = 2;
     private static final Serializer SERIALIZER = Serializer.using(AtomixSerialization.PROTOCOL);
     static final int HEADER = 1 + 8 + 8;
@@ -29,11 +35,35 @@ final class RaftCodec {
      * @param first in an append request, the nanoseconds since the leader's last quorum contact; in a pre-vote request,
      *     1 if the leader refuses connections; in a response to a client, the leader's term
      * @param second in a response to a client, the leader's commit index; in a request, either {@link #READS_COMPACT}
-     *     or 0. Earlier releases ignore {@code READS_COMPACT}
+     *     or 0, or a {@linkplain MemberClocks#leaseLimit lease limit}, which implies the former. Earlier releases take a
+     *     value that they do not know for 0
      */
-    record Envelope(Object message, long first, long second) {}
+    record Envelope(Object message, long first, long second) {
+        static Envelope ofRequest(Object message, long note, long leaseLimit) {
+            return new Envelope(message, note, leaseLimit == MemberClocks.UNSUPPORTED ? READS_COMPACT : leaseLimit);
+        }
+
+        boolean senderReadsCompact() {
+            return second != 0;
+        }
+
+        long leaseLimit() {
+            return second == 0 || second == READS_COMPACT ? MemberClocks.UNSUPPORTED : second;
+        }
+
+        long clockReading() {
+            return first == HAS_CLOCK ? second : MemberClocks.UNSUPPORTED;
+        }
+    }
 
     private RaftCodec() {}
+
+    /** Returns whether a response carries its sender's clock. Votes do, so that a new leader's first message renews leases. */
+    static boolean carriesClock(Object response) {
+        return response instanceof AppendResponse
+                || response instanceof InstallResponse
+                || response instanceof VoteResponse;
+    }
 
     static byte[] encode(Object message, long first, long second) {
         byte[] body = SERIALIZER.encode(message);

@@ -122,6 +122,8 @@ final class RaftMessageDispatcher {
     private void answer(CompletableFuture<RaftCodec.Envelope> answer, Object response, @Nullable Throwable error) {
         if (error != null) {
             answer.completeExceptionally(error);
+        } else if (RaftCodec.carriesClock(response)) {
+            answer.complete(new RaftCodec.Envelope(response, RaftCodec.HAS_CLOCK, dependencies.timers.nanos()));
         } else {
             answer.complete(new RaftCodec.Envelope(response, raft.getTerm(), raft.getCommitIndex()));
         }
@@ -142,14 +144,14 @@ final class RaftMessageDispatcher {
         }
         if (message instanceof AppendRequest request) {
             dependencies.space.check();
-            return dependencies.appends.append(request, envelope.first());
+            return dependencies.appends.append(request, envelope.first(), envelope.leaseLimit());
         } else if (message instanceof PollRequest request) {
             return dependencies.preVotes.poll(request, envelope.first() == 1);
         } else if (message instanceof VoteRequest request) {
             return dependencies.preVotes.vote(request);
         } else if (message instanceof InstallRequest request) {
             dependencies.space.check();
-            dependencies.clock.heardLeader(dependencies.timers.nanos(), 0);
+            dependencies.clock.heardLeader(dependencies.timers.nanos(), 0, envelope.leaseLimit());
             return raft.getRaftRole().onInstall(request);
         } else if (message instanceof ConfigureRequest request) {
             return raft.getRaftRole().onConfigure(request);

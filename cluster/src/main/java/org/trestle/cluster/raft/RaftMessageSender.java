@@ -45,6 +45,7 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private final Timers timers;
     private final ElectionBackoff backoff;
     private final QuorumContactTracker clock;
+    private final MemberClocks memberClocks;
     private final LeaderLossDetector loss;
     private final Set<MemberId> compactReaders = ConcurrentHashMap.newKeySet();
     private volatile @Nullable RaftContext context;
@@ -61,12 +62,14 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
             Timers timers,
             ElectionBackoff backoff,
             QuorumContactTracker clock,
+            MemberClocks memberClocks,
             LeaderLossDetector loss) {
         this.transport = transport;
         this.entries = entries;
         this.timers = timers;
         this.backoff = backoff;
         this.clock = clock;
+        this.memberClocks = memberClocks;
         this.loss = loss;
     }
 
@@ -114,6 +117,9 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private <T> CompletableFuture<T> sendNow(MemberId to, Object message, Class<T> answer) {
         long sent = timers.nanos();
         return request(to, message).thenApply(envelope -> {
+            if (RaftCodec.carriesClock(envelope.message())) {
+                recordClock(to, envelope.clockReading());
+            }
             recordResponse(to, message, envelope.message(), sent);
             return answer.cast(envelope.message());
         });
@@ -164,8 +170,9 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
         if (to.id().equals(transport.self().value())) {
             return within(timeout(to, message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
         }
-        byte[] encoded = RaftCodec.encode(
-                new RaftCodec.Envelope(message, note, RaftCodec.READS_COMPACT), compactReaders.contains(to));
+        long leaseLimit = renewsLease(message) ? leaseLimit(to, note) : MemberClocks.UNSUPPORTED;
+        byte[] encoded =
+                RaftCodec.encode(RaftCodec.Envelope.ofRequest(message, note, leaseLimit), compactReaders.contains(to));
         return (message instanceof AppendRequest || message instanceof CommandRequest ? entries : transport)
                 .request(MemberIds.node(to), SUBJECT, encoded, timeout(to, message))
                 .toCompletableFuture()
@@ -243,12 +250,25 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
         return Math.max(now - quorum, heard == 0 ? answered : Math.min(answered, now - heard));
     }
 
+    /** Returns the {@linkplain MemberClocks#leaseLimit limit} of the lease that a message with this age renews. */
+    long leaseLimit(MemberId to, long quorumAge) {
+        return memberClocks.leaseLimit(to, timers.nanos() - quorumAge);
+    }
+
+    void recordClock(MemberId member, long reading) {
+        memberClocks.record(member, reading, timers.nanos());
+    }
+
+    private static boolean renewsLease(Object message) {
+        return message instanceof AppendRequest || message instanceof InstallRequest;
+    }
+
     private long note(MemberId to, Object message) {
         RaftContext raft = context;
         if (raft == null) {
             return 0;
         }
-        if (message instanceof AppendRequest) {
+        if (renewsLease(message)) {
             return quorumAge(raft, to);
         }
         if (message instanceof String) {

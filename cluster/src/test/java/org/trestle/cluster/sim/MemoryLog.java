@@ -55,6 +55,9 @@ final class MemoryLog implements ReplicatedLog {
         long match;
         long acknowledged;
         boolean asking;
+
+        /** The member's own clock when it sent its last acknowledgement. */
+        long clockNanos;
     }
 
     private final Setting setting;
@@ -312,6 +315,7 @@ final class MemoryLog implements ReplicatedLog {
             out.writeLong(term);
             // As in the real log, a follower that the leader does not hear loses its lease.
             out.writeLong(sent - Math.min(quorumContactNanos, of.acknowledged));
+            out.writeLong(of.clockNanos - Math.max(0, of.acknowledged - quorumContactNanos));
             out.writeLong(whole ? disk.snapshotIndex : previous);
             out.writeLong(whole ? disk.snapshotTerm : disk.termAt(previous));
             out.writeLong(commit);
@@ -334,6 +338,7 @@ final class MemoryLog implements ReplicatedLog {
         long theirs = in.readLong();
         boolean matches = in.readBoolean();
         long index = in.readLong();
+        of.clockNanos = in.readLong();
         if (theirs > disk.term) {
             follow(theirs, null);
         } else if (matches) {
@@ -387,7 +392,7 @@ final class MemoryLog implements ReplicatedLog {
         if (closed || term < disk.term) {
             return acknowledgement(false, disk.lastIndex());
         }
-        onLeaderMessage(from, term, in.readLong());
+        onLeaderMessage(from, term, in.readLong(), in.readLong());
         long previous = in.readLong();
         long previousTerm = in.readLong();
         long leaderCommit = in.readLong();
@@ -416,7 +421,7 @@ final class MemoryLog implements ReplicatedLog {
         if (closed || term < disk.term) {
             return acknowledgement(false, disk.lastIndex());
         }
-        onLeaderMessage(from, term, in.readLong());
+        onLeaderMessage(from, term, in.readLong(), in.readLong());
         long index = in.readLong();
         long snapshotTerm = in.readLong();
         in.readLong();
@@ -429,12 +434,12 @@ final class MemoryLog implements ReplicatedLog {
         return acknowledgement(true, index);
     }
 
-    private void onLeaderMessage(NodeId from, long term, long quorumAge) {
+    private void onLeaderMessage(NodeId from, long term, long quorumAge, long leaseLimit) {
         if (term > disk.term || part != Part.FOLLOWER || !from.equals(leader)) {
             follow(term, from);
         }
         lastLeaderContact = setting.timers.nanos();
-        quorumContactNanos = Math.max(quorumContactNanos, lastLeaderContact - quorumAge);
+        quorumContactNanos = Math.max(quorumContactNanos, Math.min(lastLeaderContact - quorumAge, leaseLimit));
         delayElection();
     }
 
@@ -443,6 +448,7 @@ final class MemoryLog implements ReplicatedLog {
             out.writeLong(disk.term);
             out.writeBoolean(matches);
             out.writeLong(index);
+            out.writeLong(nanos());
         });
     }
 

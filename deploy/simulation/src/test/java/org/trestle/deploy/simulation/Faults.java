@@ -541,9 +541,8 @@ final class Faults {
         }
     }
 
-    /** A second fault can delay a heartbeat to a mute node by more than the lease's margin, which prolongs its lease. */
     private void checkLeaseHasEnded(SimNode declaredLost) {
-        if (faultsInEpisode == 1 && declaredLost.hasValidLease()) {
+        if (declaredLost.hasValidLease()) {
             world.fail("LeaseRule: " + declaredLost + " is declared lost while it has a lease");
         }
     }
