@@ -3,6 +3,7 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -146,6 +147,19 @@ final class ResendingHabitsTest extends ArchiveFixture {
         cluster.settleAll();
         carol.expectNothing();
         assertEquals(1, fenced.counted("xmpp.route.dropped", "why", "overtaken"));
+    }
+
+    @Test
+    void aClientThatMovesDoesNotOvertakeItsPendingCommit() throws Exception {
+        String id = enabled(alice);
+        TestCluster.Node previous = cluster.node(0);
+        cluster.log().stall(previous.id);
+        Path.ARCHIVED.send(alice, "a", "");
+        TestCluster.awaitCondition("the commit waits", () -> cluster.log().held(previous.id) > 0);
+        // The commit takes longer than the move would, but not as long as the node waits for it on the same event loop.
+        alice.loop.schedule(() -> cluster.log().release(previous.id), 1, TimeUnit.SECONDS);
+        Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "x", "");
+        expect(bob, "ax");
     }
 
     @Test
