@@ -36,6 +36,7 @@ import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.FederationService;
+import org.trestle.xmpp.endpoint.FinalInputBarrier;
 import org.trestle.xmpp.endpoint.PendingUnbinds;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.endpoint.SessionMeters;
@@ -263,6 +264,7 @@ final class RoutingAndSessionWiring {
                 streamManagers::create);
         sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
         failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, () -> fencedError(cluster));
+        FinalInputBarrier finalInput = new FinalInputBarrier(cluster, endpoints, timers);
         clientHost = new SessionBindingBackend(
                 cluster,
                 sessions,
@@ -271,6 +273,7 @@ final class RoutingAndSessionWiring {
                 domains,
                 features,
                 leases,
+                finalInput,
                 new ResumeHandler(cluster, sessions, endpoints, leases, history, failover.remoteResumption()),
                 dependencies.registry());
         components = new Components(
@@ -282,6 +285,7 @@ final class RoutingAndSessionWiring {
                 router.componentDelivery(),
                 connectors,
                 leases,
+                finalInput,
                 features.privileges()::connected);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);

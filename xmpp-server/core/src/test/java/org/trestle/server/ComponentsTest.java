@@ -179,4 +179,15 @@ final class ComponentsTest {
         bridge.send(new Message(Message.Type.CHAT, null, bridge.jid, null, null, Peer.body("?")));
         bridge.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, "trestle.test");
     }
+
+    @Test
+    void aSecretThatIsRemovedDuringTheHandshakeIsRefused() throws Exception {
+        cluster.node(2)
+                .answers
+                .put(
+                        "session-final-input",
+                        request -> cluster.node(2).callBridges.del("cb1").thenApply(removed -> new byte[0]));
+        assertEquals(StreamError.Condition.NOT_AUTHORIZED, refused("cb1.trestle.test", "secret-of-cb1"));
+        assertEquals(0, cluster.node(1).core.components().size());
+    }
 }

@@ -72,6 +72,7 @@ public final class Peer extends PeerInbox {
     volatile boolean readsSlowly;
 
     volatile InputState inputState = InputState.CURRENT;
+    volatile boolean leftDuringLogin;
 
     public volatile boolean usesConnector;
 
@@ -482,6 +483,11 @@ public final class Peer extends PeerInbox {
         @Override
         public InputState inputState() {
             return inputState;
+        }
+
+        @Override
+        public boolean leftDuringLogin() {
+            return leftDuringLogin;
         }
 
         @Override

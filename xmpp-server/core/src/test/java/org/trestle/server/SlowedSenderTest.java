@@ -124,4 +124,49 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
         cluster.timers.advance(Duration.ofMillis(200));
         assertInstanceOf(BindResult.Bound.class, login.get(1, TimeUnit.MINUTES));
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aComponentsInputWaitsOnlyForAConnectionThatHasEnded(int node) throws Exception {
+        Peer first = cluster.node(1).component("cb1");
+        first.inputState = InputState.READ_AHEAD;
+        assertTrue(cluster.node(node).component("cb1").readingUnchanged());
+        first.inputState = InputState.DISCONNECTED;
+        assertTrue(cluster.node(node).component("cb2").readingUnchanged());
+        Peer next = cluster.node(node).component("cb1");
+        assertFalse(next.reading());
+        cluster.timers.advance(Duration.ofMillis(200));
+        cluster.settle();
+        assertTrue(next.readingUnchanged());
+
+        first.breakConnection();
+        cluster.settle();
+        cluster.timers.advance(Duration.ofMillis(200));
+        assertTrue(next.reading());
+    }
+
+    @Test
+    void aClientThatHasLeftDuringItsLoginTakesNothingFromALaterOne() throws Exception {
+        String id = enabled(bob);
+        Peer script = new Peer(cluster.loop(), bob.jid.bare());
+        script.leftDuringLogin = true;
+        script.adopt(assertInstanceOf(BindResult.Bound.class, script.bind(cluster.node(2), "b")));
+        assertNull(script.enable(true, 0));
+        script.chat(alice.jid, "sent ahead");
+        alice.expectMessage("sent ahead");
+        assertInstanceOf(ResumeResult.NotNow.class, bob.resume(cluster.node(2), script, id, 0));
+        assertFalse(bob.isEnded());
+    }
+
+    @Test
+    void theStanzasForAClientThatHasLeftDuringItsLoginAreRerouted() throws Exception {
+        bob.available(0);
+        Peer script = new Peer(cluster.loop(), bob.jid.bare());
+        script.leftDuringLogin = true;
+        script.adopt(assertInstanceOf(BindResult.Bound.class, script.bind(cluster.node(2), "script")));
+        alice.chat(script.jid, "queued");
+        script.expectMessage("queued");
+        script.breakConnection();
+        bob.expectMessage("queued");
+    }
 }

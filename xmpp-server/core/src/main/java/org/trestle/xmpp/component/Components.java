@@ -25,6 +25,7 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.FinalInputBarrier;
 import org.trestle.xmpp.endpoint.PendingUnbinds;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -61,6 +62,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final ConnectorSessions connectors;
     private final ConnectorLeases leases;
     private final MissedStanzaCheck missedStanzas;
+    private final FinalInputBarrier finalInput;
     private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
     private final ListenerRegistration revocationSubscription;
@@ -77,9 +79,11 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             ComponentDelivery delivery,
             ConnectorSessions connectors,
             ConnectorLeases leases,
+            FinalInputBarrier finalInput,
             Consumer<Endpoint> onConnected) {
         this.connectors = connectors;
         this.leases = leases;
+        this.finalInput = finalInput;
         this.missedStanzas = new MissedStanzaCheck(cluster, connectors, context.timers());
         this.onConnected = onConnected;
         this.cluster = cluster;
@@ -153,9 +157,22 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             reportRefusal(stream, domain, "too-many-connections", full);
             return refused(StreamError.Condition.RESOURCE_CONSTRAINT, full);
         }
+        return admit(stream, name, domain, connector).thenApply(verdict -> {
+            // A revocation does not find a connection that still waits for the other nodes.
+            if (verdict instanceof ComponentHandshakeResult.Accepted accepted
+                    && !(names.callBridges().check(name, streamId, digest) instanceof HandshakeResult.Accepted)) {
+                accepted.listener().closed();
+                return new ComponentHandshakeResult.Refused(StreamError.of(StreamError.Condition.NOT_AUTHORIZED));
+            }
+            return verdict;
+        });
+    }
+
+    private CompletionStage<ComponentHandshakeResult> admit(
+            XmppStream stream, String name, String domain, @Nullable ConnectorHandshake connector) {
         String id = newConnectionId(stream, connector);
         if (connector == null) {
-            return attach(stream, id, name, domain, null, false);
+            return attachPlain(stream, id, name, domain);
         }
         LeaseRequest request = stream.leaseRequest();
         String session = ConnectorSessions.sessionOf(domain, id);
@@ -178,6 +195,28 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                                 refused(
                                         StreamError.Condition.RESOURCE_CONSTRAINT,
                                         domain + " has too many standby instances; stop some of them");
+                        },
+                        stream.loop());
+    }
+
+    /**
+     * Keeps the input of a plain component behind the last stanzas of its earlier connections. These are found before the
+     * connection exists, so that two connections never wait for each other.
+     */
+    private CompletionStage<ComponentHandshakeResult> attachPlain(
+            XmppStream stream, String id, String name, String domain) {
+        return finalInput
+                .predecessorsOf(domain)
+                .thenComposeAsync(
+                        predecessors -> {
+                            CompletionStage<ComponentHandshakeResult> result =
+                                    attach(stream, id, name, domain, null, false);
+                            Endpoint connection = endpoints.get(id);
+                            if (connection != null && !predecessors.isEmpty()) {
+                                connection.pauseReadingUntil(
+                                        finalInput.awaitEnd(predecessors, () -> !connection.isClosed()));
+                            }
+                            return result;
                         },
                         stream.loop());
     }

@@ -13,6 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.FullJid;
@@ -147,6 +148,10 @@ public final class Endpoints {
             }
         }
         return null;
+    }
+
+    Stream<Endpoint> components() {
+        return components.stream();
     }
 
     public Collection<Endpoint> all() {

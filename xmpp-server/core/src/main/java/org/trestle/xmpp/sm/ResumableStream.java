@@ -99,7 +99,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         mode = Mode.ENABLED;
         inbound.startCounting();
-        if (!resume || limits.resumption().isZero()) {
+        if (!resume || session.stream().leftDuringLogin() || limits.resumption().isZero()) {
             return new Enabled(null, 0);
         }
         Duration requestedTimeout = Duration.ofSeconds(seconds);
@@ -217,7 +217,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     private boolean writeUncounted(Stanza stanza, boolean copy, StanzaOrigin origin) {
         boolean isAccepted = session.stream().send(stanza);
-        if (isAccepted && isBinding()) {
+        if (isAccepted && lacksBindResult()) {
             if (awaitingBinding == null) {
                 awaitingBinding = new ArrayList<>();
             }
@@ -226,8 +226,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         return isAccepted;
     }
 
-    private boolean isBinding() {
-        return session.lifecycle().phase() == SessionLifecycle.Phase.BINDING;
+    private boolean lacksBindResult() {
+        return session.lifecycle().phase() == SessionLifecycle.Phase.BINDING
+                || session.stream().leftDuringLogin();
     }
 
     @Override
@@ -491,7 +492,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
         left.addAll(replication.drainBuffered());
-        if (awaitingBinding != null && isBinding()) {
+        if (awaitingBinding != null && lacksBindResult()) {
             session.stream().takeQueuedStanzas(); // The client may bind again on the same stream.
             left.addAll(awaitingBinding);
         }
@@ -513,7 +514,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public void tick() {
-        if (!isBinding()) {
+        if (!lacksBindResult()) {
             awaitingBinding = null;
         }
         inbound.sendPartialAckIfOverdue();

@@ -53,6 +53,7 @@ public final class StreamLifecycleHandler implements XmppStream {
     private boolean headerSent;
     private boolean abandoned;
     private boolean outputLost;
+    private boolean leftDuringLogin;
     private boolean writesWatched;
 
     /** Whether the peer is a connector or the packaged bridge, which resend their unacknowledged input on another connection. */
@@ -130,13 +131,16 @@ public final class StreamLifecycleHandler implements XmppStream {
     }
 
     /**
-     * Notes that the connection has ended, and returns whether the input that has arrived is still wanted. A client that has
-     * abandoned its negotiation must not take its session back from a later attempt.
+     * Notes that the connection has ended, and returns whether the input that has arrived is still wanted. A login continues
+     * only for the input that the peer has sent ahead. A resumption does not, because it would take the session from a later attempt.
      */
-    public boolean connectionEnded() {
+    public boolean connectionEnded(boolean hasUnparsedInput) {
         outputLost = true;
         return switch (phase) {
-            case NEGOTIATING -> !protocol.mayResume() && !fromConnector;
+            case NEGOTIATING -> {
+                leftDuringLogin = hasUnparsedInput && !protocol.isResuming() && !fromConnector && leaseRequest == null;
+                yield leftDuringLogin;
+            }
             case OPEN, HALF_CLOSED -> !peerResends || inputState() == InputState.CLOSED;
             case CLOSING, CLOSED -> false;
         };
@@ -213,7 +217,8 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     @Override
     public List<Stanza> takeQueuedStanzas() {
-        return early.drain();
+        List<Stanza> queued = early.drain();
+        return leftDuringLogin ? List.of() : queued;
     }
 
     @Override
@@ -351,6 +356,11 @@ public final class StreamLifecycleHandler implements XmppStream {
     @Override
     public @Nullable Instant validUntil() {
         return validUntil;
+    }
+
+    @Override
+    public boolean leftDuringLogin() {
+        return leftDuringLogin;
     }
 
     @Override

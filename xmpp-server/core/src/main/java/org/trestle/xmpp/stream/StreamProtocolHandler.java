@@ -26,6 +26,11 @@ public interface StreamProtocolHandler {
         return false;
     }
 
+    /** Returns whether the peer awaits the answer to a resumption request. */
+    default boolean isResuming() {
+        return false;
+    }
+
     /** Called once, when the stream has ended. */
     default void streamEnded() {}
 

@@ -86,6 +86,14 @@ public interface XmppStream {
     /** Enables or disables reading from the peer, so that a slow recipient can apply backpressure to its senders. */
     void reading(boolean on);
 
+    /**
+     * Returns whether the peer has left before the result of its login, which continues for the stanzas that it has sent ahead. The
+     * stream then discards the stanzas that it has queued, and the session must reroute them.
+     */
+    default boolean leftDuringLogin() {
+        return false;
+    }
+
     /** Returns what has become of the input that backpressure has delayed. Thread-safe. */
     default InputState inputState() {
         return InputState.CURRENT;

@@ -2,8 +2,11 @@ package org.trestle.xmpp.stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.SslContext;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -17,6 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
@@ -31,6 +36,7 @@ final class ConnectionEndTest {
 
     private final EventLoopGroup group = NettyTransportSelector.group(1, "end-test");
     private final FakeHost host = new FakeHost();
+    private StreamLimits limits = StreamLimits.DEFAULT;
 
     enum Ending {
         CLOSING_TAG,
@@ -91,9 +97,7 @@ final class ConnectionEndTest {
                     return null;
                 })
                 .get();
-        while (!stream.inputState().isFinal() && !host.closed.isDone()) {
-            group.submit(() -> {}).get();
-        }
+        awaitEnd(stream);
         assertEquals(List.of(), host.events);
 
         group.execute(() -> stream.reading(true));
@@ -102,13 +106,110 @@ final class ConnectionEndTest {
         assertEquals(ending == Ending.CLOSING_TAG, stream.endedByPeer());
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, FIN", "false, RESET", "true, FIN", "true, RESET"})
+    void inputBeyondTheBudgetStaysInTheSocket(boolean withTls, Ending ending) throws Exception {
+        limitInput(40 * 1024);
+        WireClient peer = connect(false);
+        Socket tcp = peer.socket();
+        tcp.setTcpNoDelay(true);
+        if (withTls) {
+            peer.startTls();
+        }
+        peer.login("juliet", "balcony");
+        XmppStream stream = Objects.requireNonNull(host.stream);
+        long thread = group.submit(() -> {
+                    stream.reading(false);
+                    stream.sendXml(" ".repeat(limits.maxWaiting() * 3 / 4)); // This write stays unfinished.
+                    stream.flush();
+                    // A reset discards the writes beyond the initial congestion window.
+                    for (int i = 0; i < 8; i++) {
+                        peer.send(("<message id='" + "x".repeat(250) + "'/>").repeat(STANZAS / 8));
+                    }
+                    if (ending == Ending.FIN) {
+                        tcp.shutdownOutput();
+                    } else {
+                        tcp.setSoLinger(true, 0);
+                        tcp.close();
+                    }
+                    return Thread.currentThread().getId();
+                })
+                .get();
+        awaitEnd(stream);
+        assertEquals(
+                List.of(),
+                host.events.stream().filter(event -> !event.equals("writable")).toList());
+        awaitIdle(thread);
+
+        group.execute(() -> stream.reading(true));
+        host.closed.get();
+        assertEquals(STANZAS, Collections.frequency(host.events, "stanza message"));
+        assertEquals(0, limits.buffers().input().used());
+        tcp.close();
+    }
+
+    /** Never returns if the event loop keeps polling the socket. */
+    private void awaitIdle(long thread) throws Exception {
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long before;
+        do {
+            before = threads.getThreadCpuTime(thread);
+            group.schedule(() -> {}, 200, TimeUnit.MILLISECONDS).get();
+        } while (threads.getThreadCpuTime(thread) - before > TimeUnit.MILLISECONDS.toNanos(5));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 0", "false, 20", "true, 20"})
+    void aLoginContinuesOnlyForStanzasThatWereSentAhead(boolean withTls, int stanzas) throws Exception {
+        host.slowBind = true;
+        WireClient peer = connect(false);
+        Socket tcp = peer.socket();
+        if (withTls) {
+            peer.startTls();
+        }
+        peer.authenticate("juliet")
+                .send("<iq id='b' type='set'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>"
+                        + "<message/>".repeat(stanzas));
+        tcp.shutdownOutput();
+        tcp.getInputStream().readAllBytes();
+        tcp.close();
+        XmppStream stream =
+                Objects.requireNonNull(group.submit(() -> host.stream).get());
+        awaitEnd(stream);
+        assertEquals(stanzas == 0, stream.hasEnded());
+
+        host.answerBind(stream, BareJid.of("juliet@example.com").withResource("script"));
+        host.closed.get();
+        assertEquals(stanzas, Collections.frequency(host.events, "stanza message"));
+    }
+
+    private void awaitEnd(XmppStream stream) throws Exception {
+        while (!stream.inputState().isFinal() && !stream.hasEnded()) {
+            group.submit(() -> {}).get();
+        }
+    }
+
+    private void limitInput(int bytes) {
+        limits = new StreamLimits(
+                limits.beforeAuthentication(),
+                limits.afterAuthentication(),
+                limits.maxConnections(),
+                limits.maxUnauthenticatedPerPeer(),
+                limits.tlsHandshake(),
+                limits.authentication(),
+                limits.closing(),
+                limits.writeLowWater(),
+                limits.writeHighWater(),
+                limits.maxWaiting(),
+                ConnectionResourceBudgets.of(bytes, 1 << 20, 1, new SimpleMeterRegistry()));
+    }
+
     private WireClient connect(boolean isComponent) throws Exception {
         SslContext tls = XmppTls.forClients(CERTIFICATE.keys(), List.of(), ServerTls.Provider.JDK);
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         var port = isComponent
                 ? ComponentPortListener.open(group, any, ComponentSettings.DEFAULT, () -> tls, host)
-                : ClientPortListener.open(
-                        group, any, new ClientSettings(false, 3, StreamLimits.DEFAULT), () -> tls, host);
+                : ClientPortListener.open(group, any, new ClientSettings(false, 3, limits), () -> tls, host);
         return new WireClient(port.toCompletableFuture().get().address());
     }
 }

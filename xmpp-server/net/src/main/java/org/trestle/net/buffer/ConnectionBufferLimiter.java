@@ -6,6 +6,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -140,6 +141,26 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     /** Called when reading is paused, so that the peer's backlog stays in the socket when it continues. */
     public void useSmallReads() {
         readSize.useSmallReads();
+    }
+
+    /**
+     * Keeps the pauses in force after the peer has closed the connection, if memory is short. The channel then stays active until
+     * its input has been read.
+     *
+     * @param onHangUp runs once, within a read, if that happens
+     */
+    public void keepBackpressureAfterHangUp(Runnable onHangUp) {
+        if (channel instanceof EpollSocketChannel socket) {
+            readSize.obey(new HangUpBackpressure(socket, budgets.input(), onHangUp));
+        }
+    }
+
+    /** A decoder asks for more after each read that has produced nothing, even while reading is paused. */
+    @Override
+    public void read(ChannelHandlerContext context) {
+        if (!readSize.isPausedAfterHangUp()) {
+            context.read();
+        }
     }
 
     public void charge(Output kind) {

@@ -6,6 +6,7 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.UncheckedBooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sizes the reads of one connection. Netty enlarges them while the socket has a backlog, so each paused sender would hold
@@ -19,6 +20,7 @@ final class ReadSizeLimiter extends AdaptiveRecvByteBufAllocator {
     private static final int SMALL_READS = 16;
 
     private int smallReadsLeft;
+    private @Nullable HangUpBackpressure hangUp;
 
     /** Takes effect only if the channel has not read yet. */
     void install(ChannelConfig config) {
@@ -27,6 +29,14 @@ final class ReadSizeLimiter extends AdaptiveRecvByteBufAllocator {
             maxMessagesPerRead(adaptive.maxMessagesPerRead());
             config.setRecvByteBufAllocator(this);
         }
+    }
+
+    void obey(HangUpBackpressure backpressure) {
+        hangUp = backpressure;
+    }
+
+    boolean isPausedAfterHangUp() {
+        return hangUp != null && hangUp.isApplied();
     }
 
     void useSmallReads() {
@@ -39,17 +49,29 @@ final class ReadSizeLimiter extends AdaptiveRecvByteBufAllocator {
     }
 
     private final class LimitedHandle extends DelegatingHandle implements ExtendedHandle {
+        private boolean isSkipping;
+
         LimitedHandle(Handle adaptive) {
             super(adaptive);
         }
 
         @Override
         public ByteBuf allocate(ByteBufAllocator allocator) {
+            isSkipping = hangUp != null && hangUp.skipsRead();
+            if (isSkipping) {
+                return allocator.ioBuffer(1).writerIndex(1);
+            }
             if (smallReadsLeft == 0) {
                 return super.allocate(allocator);
             }
             smallReadsLeft--;
             return allocator.ioBuffer(SMALL_READ_BYTES);
+        }
+
+        /** Netty would take the result of a read into a full buffer for the end of the input. */
+        @Override
+        public void lastBytesRead(int bytes) {
+            super.lastBytesRead(isSkipping ? 0 : bytes);
         }
 
         @Override

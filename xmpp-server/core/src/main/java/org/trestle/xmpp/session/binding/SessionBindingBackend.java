@@ -16,6 +16,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.FinalInputBarrier;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.policy.LocalDomains;
@@ -61,6 +62,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
             LocalDomains domains,
             StreamNegotiationHooks features,
             ConnectorLeases leases,
+            FinalInputBarrier finalInput,
             SessionResumer resumer,
             MeterRegistry registry) {
         this.cluster = cluster;
@@ -72,8 +74,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
         this.admission = sessions.admission();
         this.binder = new ResourceBinder(
                 sessions, cluster, endpoints, leases, sessions.settings(), features::isInfrastructure);
-        this.finalInput =
-                new FinalInputBarrier(cluster, endpoints, sessions.context().timers());
+        this.finalInput = finalInput;
         this.inlineSessions = new InlineBinder(
                 cluster.directory(), features, sessions.context().limits().idleTimeout(), this::bind);
         this.reservations = new BackgroundTaskHealth("reserved-addresses", registry);
@@ -179,11 +180,15 @@ public final class SessionBindingBackend implements ClientStreamBackend {
             return CompletableFuture.completedFuture(binder.refused(StanzaError.of(
                     StanzaError.Condition.RESOURCE_CONSTRAINT, "this node has no quorum; connect to another node")));
         }
-        return binder.bind(stream, account, resource, policy);
+        // A client that has left may have logged in again, and must not replace its own later session.
+        boolean yields = policy == ConflictPolicy.REPLACE && stream.leftDuringLogin();
+        return binder.bind(stream, account, resource, yields ? ConflictPolicy.RENAME : policy);
     }
 
     @Override
     public CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String id, int handled) {
-        return resumer.resume(stream, account, id, handled);
+        return stream.leftDuringLogin()
+                ? CompletableFuture.completedFuture(new ResumeResult.NotNow())
+                : resumer.resume(stream, account, id, handled);
     }
 }

@@ -140,6 +140,14 @@ final class ClientNegotiation {
         resuming = true;
     }
 
+    void resumptionFailed() {
+        resuming = false;
+    }
+
+    boolean isResuming() {
+        return resuming;
+    }
+
     void stopWatchingLogin() {
         if (login != null) {
             login.close();

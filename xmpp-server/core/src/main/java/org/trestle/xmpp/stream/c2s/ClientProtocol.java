@@ -135,6 +135,11 @@ final class ClientProtocol implements StreamProtocolHandler {
     }
 
     @Override
+    public boolean isResuming() {
+        return negotiation.isResuming();
+    }
+
+    @Override
     public ServerHeader serverHeader() {
         return ServerHeader.toClient(stream.id(), domain, null);
     }

@@ -95,6 +95,7 @@ final class InlineNegotiation {
             stream.open(resumed.listener(), () -> sendSuccess(sessions.addressOf(resumed.listener())));
             negotiation.closeIfRevoked();
         } else if (result instanceof ResumeResult.Failed failed) {
+            negotiation.resumptionFailed();
             results.add(StreamManagementFeature.failed(failed.condition(), failed.handled()));
             bind();
         } else {

@@ -35,7 +35,7 @@ final class StartTlsFeature implements StreamFeature {
             return false;
         }
         // A malformed request causes a TLS failure, not a stream error (5.4.2.2).
-        if (!isAvailable() || child.content().length > 0) {
+        if (!isAvailable() || stream.leftDuringLogin() || child.content().length > 0) {
             stream.sendXml("<failure xmlns='" + Namespaces.TLS + "'/>");
             stream.close(null);
         } else if (stream.security().startTls(negotiation.domain())) {

@@ -181,6 +181,7 @@ final class StreamManagementFeature implements StreamFeature {
             negotiation.closeIfRevoked();
             startHeartbeatsIfRequested(request);
         } else if (result instanceof ResumeResult.Failed refusal) {
+            negotiation.resumptionFailed();
             sendFailed(refusal.condition(), refusal.handled());
         } else {
             endAfterFailedResumption(stream, result);

@@ -61,6 +61,9 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     /** Returns the memory that holds input for {@link #nextToken}. */
     protected abstract long unparsedBytes();
 
+    /** Returns whether anything has arrived behind the last token. */
+    protected abstract boolean hasUnparsedInput();
+
     /** Frees the unparsed input, after the stream has ended. */
     protected void releaseInput() {}
 
@@ -77,6 +80,7 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
         this.context = context;
         guard = ConnectionBufferLimiter.install(context.channel(), limits.buffers());
         guard.measure(inputBytes);
+        guard.keepBackpressureAfterHangUp(() -> stream().later(this::hungUp));
         WriteFailures.keepReading(context.channel());
     }
 
@@ -88,6 +92,7 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
             Token token = nextToken();
             if (token == null && guard != null) {
                 guard.update();
+                limitReadSize();
             }
             return token;
         }
@@ -144,7 +149,16 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
         if (guard != null) {
             guard.release();
         }
-        input.disconnected(stream().connectionEnded(), this::disconnect);
+        input.disconnected(stream().connectionEnded(hasUnparsedInput()), this::disconnect);
+    }
+
+    private void hungUp() {
+        if (stream().connectionEnded(true)) {
+            stream().writableAgain();
+            input.hungUp();
+        } else {
+            discard();
+        }
     }
 
     private void disconnect() {

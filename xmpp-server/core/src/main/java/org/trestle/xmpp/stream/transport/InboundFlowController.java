@@ -85,6 +85,10 @@ public final class InboundFlowController {
     private boolean draining;
     private boolean drainQueued;
     private boolean disconnected;
+
+    /** Whether the peer has ended the connection. Unless it is {@link #disconnected}, the socket has more input. */
+    private boolean peerLeft;
+
     private boolean backlogFull;
 
     /** Whether complete tokens may be unparsed. Reading more first would let the buffer grow with every pause. */
@@ -165,12 +169,19 @@ public final class InboundFlowController {
      */
     public void disconnected(boolean handlesRest, Runnable then) {
         disconnected = true;
+        peerLeft = true;
         onEnd = then;
         if (handlesRest && mode != Mode.NOTHING) {
             drain();
         } else {
             stop();
         }
+    }
+
+    /** Notes that the peer has ended the connection behind the input that is still in the socket. */
+    public void hungUp() {
+        peerLeft = true;
+        drain();
     }
 
     /** Discards the waiting input, and handles no more. */
@@ -203,6 +214,8 @@ public final class InboundFlowController {
             recordWaitingInput();
         } else if (disconnected) {
             stop();
+        } else if (peerLeft) {
+            recordWaitingInput();
         } else {
             releaseBacklog();
         }
@@ -260,14 +273,14 @@ public final class InboundFlowController {
             return wanted;
         }
         if (!wanted) {
-            return disconnected && backlog.startsWithClosingTag();
+            return peerLeft && backlog.startsWithClosingTag();
         }
         if (backlog.endsWithClosingTag() || !policy.needsAcknowledgement()) {
             return true;
         }
         // A full backlog must advance to reach the acknowledgement. Only the network can then tell that the peer is
         // there.
-        return backlogFull ? !disconnected && connection.probeOutput() : backlog.bytes() < LONG_BACKLOG_BYTES;
+        return backlogFull ? !peerLeft && connection.probeOutput() : backlog.bytes() < LONG_BACKLOG_BYTES;
     }
 
     /** Reads one token ahead, or notes that there is no room for it. Returns false if nothing has changed. */
@@ -298,14 +311,14 @@ public final class InboundFlowController {
     }
 
     private void recordWaitingInput() {
-        if (backlog == null && !disconnected) {
+        if (backlog == null && !peerLeft) {
             return;
         }
         // An open connection charges its unparsed input itself.
         backlog().charge(disconnected ? connection.unparsedBytes() : 0);
         if (backlog().endsWithClosingTag()) {
             state = InputState.CLOSED;
-        } else if (disconnected) {
+        } else if (peerLeft) {
             state = InputState.DISCONNECTED;
         } else {
             state = backlogFull ? InputState.UNREAD : InputState.READ_AHEAD;
@@ -321,9 +334,9 @@ public final class InboundFlowController {
         }
     }
 
-    /** Returns whether a read of the usual size might not fit into the backlog. */
+    /** Returns whether a read of the usual size might not fit into the backlog or the budget. */
     boolean isShortOfRoom() {
-        return backlog != null && backlog.room() < BYTES_PER_TURN;
+        return (backlog == null ? budget.limit() / 4 * 3 - budget.used() : backlog.room()) < BYTES_PER_TURN;
     }
 
     private void evicted() {

@@ -460,7 +460,7 @@ public final class BoshTransport implements StreamTransport {
 
         endpoint.remove(stream);
         resources.gone().run();
-        input.disconnected(stream.connectionEnded(), () -> onLoop(this::disconnect));
+        input.disconnected(stream.connectionEnded(false), () -> onLoop(this::disconnect));
     }
 
     private void disconnect() {

@@ -74,6 +74,11 @@ public final class TcpTransport extends ChannelStreamTransport {
     }
 
     @Override
+    protected boolean hasUnparsedInput() {
+        return buffered() > 0;
+    }
+
+    @Override
     public void handlerAdded(ChannelHandlerContext context) {
         attach(context, tokenizer::capacity);
         stream.connected();

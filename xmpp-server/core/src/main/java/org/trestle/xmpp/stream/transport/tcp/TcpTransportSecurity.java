@@ -85,7 +85,7 @@ final class TcpTransportSecurity implements TransportSecurity {
         SslHandler tls = tls();
         if (tls == null) {
             return new SaslConnectionProperties(
-                    false,
+                    wasSecured,
                     plainAllowed,
                     ChannelBindings.NONE,
                     List.of(),

@@ -51,6 +51,10 @@ final class WebSocketFrameParser {
         waitingBytes += FRAME_OVERHEAD_BYTES + frame.capacity();
     }
 
+    boolean hasFrames() {
+        return !waiting.isEmpty();
+    }
+
     long bufferedBytes() {
         return waitingBytes + tokenizer.capacity();
     }

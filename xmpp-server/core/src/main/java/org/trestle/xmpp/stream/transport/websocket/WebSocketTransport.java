@@ -75,6 +75,11 @@ public final class WebSocketTransport extends ChannelStreamTransport {
     }
 
     @Override
+    protected boolean hasUnparsedInput() {
+        return elements.hasFrames();
+    }
+
+    @Override
     protected void releaseInput() {
         elements.discard();
     }
