@@ -351,6 +351,16 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
+        public void routeRefusal(Stanza error, String sequenceId, int sequenceNumber) {
+            router.routeRefusal(error, sequenceId, sequenceNumber);
+        }
+
+        @Override
+        public boolean hasSenderLeft(Stanza stanza, String session) {
+            return router.hasSenderLeft(stanza, session);
+        }
+
+        @Override
         public boolean routeWhenServing(Message message, StanzaOrigin origin) {
             return router.routeWhenServing(message, origin);
         }

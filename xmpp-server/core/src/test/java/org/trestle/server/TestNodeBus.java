@@ -212,7 +212,7 @@ abstract class TestNodeBus implements NodeBus {
     }
 
     /** Keeps a frame that will never arrive. It holds up the barriers until it is returned. */
-    private SendResult keepUndelivered(NodeId node, ByteBuf frame) {
+    SendResult keepUndelivered(NodeId node, ByteBuf frame) {
         ReturnedFrame back = returned(node, frame);
         synchronized (inFlight) {
             numbersOfUndelivered.put(back, nextNumber());

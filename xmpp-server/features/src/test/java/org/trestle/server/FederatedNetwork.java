@@ -10,8 +10,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyFactory;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.base.address.IpNetwork;
@@ -38,6 +43,7 @@ import org.trestle.feature.federation.link.LinkConnector;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.federation.stream.FederationTls;
+import org.trestle.feature.federation.stream.ServerStreamElements;
 import org.trestle.net.Dialer;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
@@ -212,6 +218,9 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
             await(settings.setNetworks(List.of(IpNetwork.of("127.0.0.1/32"))));
             await(settings.setMode(FederationMode.OPEN));
             for (TestCluster.Node node : cluster.nodes) {
+                // A second core would take the server's sessions for ended ones, and deliver their messages again.
+                node.core.close("a complete server replaces this core", false);
+                node.core.closeRouter(false);
                 servers.add(open(node, identity));
                 ports.add(status(servers.size() - 1).listening().get(0).getPort());
             }
@@ -275,6 +284,33 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
         Wire available(int node, String user) throws IOException {
             Wire wire = client(node, user);
             wire.send("<presence/>").until("<presence[^>]*>");
+            return wire;
+        }
+
+        /** Connects with direct TLS, and presents a valid certificate for the remote domain. */
+        Wire encryptedServer(int node, String remote) throws Exception {
+            ServerIdentity identity = identity(certificateFor(remote));
+            KeyStore store = KeyStore.getInstance("JKS");
+            store.load(null, null);
+            store.setKeyEntry(
+                    "own", identity.key(), new char[0], identity.chain().toArray(X509Certificate[]::new));
+            store.setCertificateEntry("ca", ca.certificate());
+            KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
+            keys.init(store, new char[0]);
+            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+            trust.init(store);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+            return new Wire(context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), ports.get(node)));
+        }
+
+        Wire authenticatedServer(int node, String remote, String beforeAuthentication) throws Exception {
+            Wire wire = encryptedServer(node, remote);
+            wire.send(ServerStreamElements.header(remote, domain, null)).until("EXTERNAL.*</stream:features>");
+            wire.send(beforeAuthentication
+                            + "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='EXTERNAL'>=</auth>")
+                    .until("<success[^>]*>");
+            wire.send(ServerStreamElements.header(remote, domain, null)).until("</stream:features>");
             return wire;
         }
 

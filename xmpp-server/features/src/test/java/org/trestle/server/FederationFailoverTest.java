@@ -6,7 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.FederationTest.chat;
 import static org.trestle.server.TestCluster.await;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
@@ -14,12 +18,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.server.FederatedNetwork.Site;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 
 /** Tests that stanzas between two clusters arrive exactly once and in order when a node of either is lost or stopped. */
@@ -179,6 +186,54 @@ final class FederationFailoverTest {
             alice.send(chat("bob@b.test/r", "after"));
             bob.until("<body>after<");
             assertEquals(1, b.counted("resumed"));
+        }
+    }
+
+    /** Node 0 has the stanza in the link's queue, and node 1 has forwarded it. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aReturningNodeDoesNotSendAStanzaThatItsClientHasGivenUp(int node) throws Exception {
+        TestCluster.Node returning = a.cluster.node(node);
+        try (Wire alice = a.client(node, "alice");
+                Wire bob = b.client(2, "bob");
+                Wire moved = Wire.authenticated(a.servers.get(2).clients().get(0), "a.test", "alice", "")) {
+            connectFirstNodes(bob);
+            String id = alice.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>")
+                    .until("<enabled[^>]* id=.([^'\"]+)")
+                    .group(1);
+            CompletableFuture<ByteBuf> inFlight = new CompletableFuture<>();
+            returning.barriersBlocked = true;
+            returning.dropsFrames = frame -> {
+                boolean isDropped = FrameType.of(frame) == FrameType.FEDERATION;
+                if (isDropped && frame.toString(StandardCharsets.ISO_8859_1).contains("abandoned")) {
+                    inFlight.complete(Unpooled.copiedBuffer(frame));
+                }
+                return isDropped;
+            };
+            alice.send(chat("bob@b.test/r", "abandoned"));
+            returning.keepUndelivered(a.cluster.node(1 - node).id, await(inFlight));
+            a.lose(node);
+            moved.send("<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + id + "'/>");
+            String answer = moved.until("<[^>]+>").group();
+            assertTrue(answer.matches("<resumed.* h=.0.*"), answer);
+            moved.send(chat("bob@b.test/r", "later"));
+            assertEquals("later", bob.until("<body>(\\w+)<").group(1));
+
+            returning.dropsFrames = frame -> false;
+            returning.barriersBlocked = false;
+            returning.dead = false;
+            a.cluster.log().cut(returning.id, false);
+            returning.startNewEpoch();
+            returning.returnsOnRequest = false;
+            returning
+                    .lanes
+                    .get(0)
+                    .submit(() -> returning.onReturned(a.cluster.node(1 - node).id))
+                    .sync();
+            try (Wire carol = a.client(node, "carol")) {
+                carol.send(chat("bob@b.test/r", "last"));
+                assertEquals("last", bob.until("<body>(\\w+)<").group(1));
+            }
         }
     }
 

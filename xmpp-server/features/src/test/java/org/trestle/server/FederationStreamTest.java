@@ -6,11 +6,6 @@ import static org.trestle.server.TestCluster.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +16,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.feature.federation.policy.FederationLimit;
 import org.trestle.feature.federation.stream.ServerStreamElements;
-import org.trestle.net.ServerIdentity;
 import org.trestle.server.FederatedNetwork.Site;
 
 /** Tests what the server-to-server port does with a peer that writes raw XML. */
@@ -48,33 +42,8 @@ final class FederationStreamTest {
         return ServerStreamElements.header(from, to, null);
     }
 
-    /** Connects with direct TLS, and presents a valid certificate for the domain. */
-    private Wire encrypted(int node, String domain) throws Exception {
-        ServerIdentity identity = network.identity(FederatedNetwork.certificateFor(domain));
-        KeyStore store = KeyStore.getInstance("JKS");
-        store.load(null, null);
-        store.setKeyEntry("own", identity.key(), new char[0], identity.chain().toArray(X509Certificate[]::new));
-        store.setCertificateEntry("ca", network.ca.certificate());
-        KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
-        keys.init(store, new char[0]);
-        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-        trust.init(store);
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
-        return new Wire(context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), a.ports.get(node)));
-    }
-
-    private Wire authenticated(int node, String domain, String beforeAuthentication) throws Exception {
-        Wire wire = encrypted(node, domain);
-        wire.send(header(domain, "a.test")).until("EXTERNAL.*</stream:features>");
-        wire.send(beforeAuthentication + "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='EXTERNAL'>=</auth>")
-                .until("<success[^>]*>");
-        wire.send(header(domain, "a.test")).until("</stream:features>");
-        return wire;
-    }
-
     private Wire bidirectional(String domain) throws Exception {
-        return authenticated(0, domain, "<bidi xmlns='urn:xmpp:bidi'/>");
+        return a.authenticatedServer(0, domain, "<bidi xmlns='urn:xmpp:bidi'/>");
     }
 
     private static String message(String from, String to, Object body) {
@@ -103,7 +72,7 @@ final class FederationStreamTest {
         "b.test, other.test, host-unknown"
     })
     void aPeerCannotClaimALocalDomainOrReachACallBridge(String from, String to, String condition) throws Exception {
-        try (Wire peer = encrypted(0, from)) {
+        try (Wire peer = a.encryptedServer(0, from)) {
             peer.send(header(from, to)).until("<" + condition);
         }
     }
@@ -111,7 +80,7 @@ final class FederationStreamTest {
     @Test
     void aCertificateForAnotherDomainGetsNeitherExternalNorDialback() throws Exception {
         network.site("victim.test", 1);
-        try (Wire peer = encrypted(0, "b.test")) {
+        try (Wire peer = a.encryptedServer(0, "b.test")) {
             assertFalse(peer.send(header("victim.test", "a.test"))
                     .until("<stream:features>.*</stream:features>")
                     .group()
@@ -140,7 +109,7 @@ final class FederationStreamTest {
                 "<message></iq> | not-well-formed"
             })
     void anInvalidElementEndsTheStream(String element, String condition) throws Exception {
-        try (Wire peer = authenticated(0, "b.test", "")) {
+        try (Wire peer = a.authenticatedServer(0, "b.test", "")) {
             peer.send(element).until("<" + condition);
         }
     }
@@ -148,7 +117,7 @@ final class FederationStreamTest {
     @Test
     void aStanzaOfHalfAMebibyteIsAccepted() throws Exception {
         try (Wire recipient = a.client(1, "large");
-                Wire peer = authenticated(0, "large.test", "")) {
+                Wire peer = a.authenticatedServer(0, "large.test", "")) {
             peer.send(message("x@large.test", "large@a.test/r", "x".repeat(500_000) + "end"));
             recipient.until("end</body>");
         }
@@ -158,7 +127,7 @@ final class FederationStreamTest {
     @ValueSource(strings = {"urn:xmpp:bidi", "urn:xmpp:features:bidi"})
     void repliesUseABidirectionalStreamRequestedInEitherNamespace(String namespace) throws Exception {
         String domain = "bidi" + namespace.length() + ".test";
-        try (Wire peer = authenticated(0, domain, "<bidi xmlns='" + namespace + "'/>")) {
+        try (Wire peer = a.authenticatedServer(0, domain, "<bidi xmlns='" + namespace + "'/>")) {
             peer.send("<iq type='get' id='p' from='" + domain + "' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>")
                     .until("id=.p. type=.result");
         }
@@ -166,9 +135,9 @@ final class FederationStreamTest {
 
     @Test
     void aStreamIsResumedOnAnotherNodeButOnlyByItsOwnDomain() throws Exception {
-        try (Wire first = authenticated(0, "resume.test", "");
-                Wire thief = authenticated(1, "thief.test", "");
-                Wire second = authenticated(1, "resume.test", "")) {
+        try (Wire first = a.authenticatedServer(0, "resume.test", "");
+                Wire thief = a.authenticatedServer(1, "thief.test", "");
+                Wire second = a.authenticatedServer(1, "resume.test", "")) {
             String id = first.send("<enable" + SM + " resume='true'/>")
                     .until("<enabled[^>]* id=.(\\w+)")
                     .group(1);
@@ -207,7 +176,7 @@ final class FederationStreamTest {
     void aDomainThatExceedsItsRateIsSlowedDownAndLosesNothing() throws Exception {
         await(a.settings.setLimit(FederationLimit.RATE_KIB, 16));
         try (Wire recipient = a.client(1, "rate");
-                Wire peer = authenticated(0, "fast.test", "")) {
+                Wire peer = a.authenticatedServer(0, "fast.test", "")) {
             double before = a.counted("rate-limited");
             // The burst is 64 KiB, and a message counts three times.
             peer.send(message("x@fast.test", "rate@a.test/r", "x".repeat(23_000))
@@ -223,7 +192,7 @@ final class FederationStreamTest {
     void theStanzasOfASlowedServerOutlastItsConnection() throws Exception {
         await(a.settings.setLimit(FederationLimit.RATE_KIB, 16));
         try (Wire recipient = a.client(1, "left")) {
-            try (Wire peer = authenticated(0, "leaving.test", "")) {
+            try (Wire peer = a.authenticatedServer(0, "leaving.test", "")) {
                 peer.send(message("x@leaving.test", "left@a.test/r", "x".repeat(23_000))
                         + message("x@leaving.test", "left@a.test/r", "more").repeat(20)
                         + message("x@leaving.test", "left@a.test/r", "last"));

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 
 /** A stanza never both arrives and is answered with a definite error, in either order. */
@@ -76,6 +77,28 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         resumed(alice, 2, id, 1, 0).send(request(to, "refused")).send(request(to, "new"));
 
         dave.expectIq(Iq.Type.SET, "new");
+    }
+
+    @Test
+    void aGroupMessageThatARoomHasRefusedDoesNotArriveWhenItIsResent() throws Exception {
+        RoomClients.joinAll(alice, bob, cluster.node(2).client("carol", "c"));
+        Peer dave = cluster.node(0).client("dave", "d");
+        dave.ignoresPresence = true;
+        bob.ignoresPresence = true;
+        String id = enabled(dave);
+        cluster.settleAll();
+        cluster.node(0).barriersBlocked = true;
+        assertTrue(dave.message(Message.Type.GROUPCHAT, RoomClients.ROOM, "refused")
+                .expect()
+                .isError());
+        RoomClients.subject(RoomClients.enter(dave, "dave"));
+        loseNode(0);
+
+        resumed(dave, 2, id, 1, 0)
+                .message(Message.Type.GROUPCHAT, RoomClients.ROOM, "refused")
+                .message(Message.Type.GROUPCHAT, RoomClients.ROOM, "new");
+
+        bob.expectMessage("new");
     }
 
     @Test

@@ -79,12 +79,14 @@ public final class ArchiveDeduplicationTable {
      */
     public static void requireNewCopy(Change.Builder change, ForwardedSource copy) {
         ConnectedPeer sender = copy.sender();
-        if (sender.address() instanceof FullJid
-                && sender.isResumable()
-                && copy.index() < COPY_CHANNELS
-                && !FederationGateway.isRemoteSession(sender.id())) {
-            requireNew(
-                    change, sender.address(), sender.id(), (char) (FIRST_COPY + copy.index()), copy.sequenceNumber());
+        if (!sender.isResumable() || copy.index() >= COPY_CHANNELS) {
+            return;
+        }
+        char channel = (char) (FIRST_COPY + copy.index());
+        if (FederationGateway.isRemoteSession(sender.id())) {
+            requireNewOnStream(change, channel + copy.sequenceId(), copy.sequenceNumber());
+        } else if (sender.address() instanceof FullJid) {
+            requireNew(change, sender.address(), sender.id(), channel, copy.sequenceNumber());
         }
     }
 

@@ -43,6 +43,7 @@ import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.route.component.ComponentRouter;
+import org.trestle.xmpp.route.delivery.AbandonedStanzas;
 import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.FailoverRouter;
@@ -88,6 +89,7 @@ public final class Router implements StanzaRouter {
     private final OriginatorRestrictions restrictions;
     private final CarbonRouting carbons;
 
+    private final AbandonedStanzas abandoned;
     private final ReturnedStanzaHandler returnedStanzas;
     private final FailoverRouter failover;
     private final CommittedMessageDispatcher logDispatcher;
@@ -190,6 +192,7 @@ public final class Router implements StanzaRouter {
         presenceTracker.setUnavailableSender(this::sendUnavailable);
         components = new ComponentRouter(dependencies, link, delivery, requests, bounces, meters);
         dependencies.handover().setRouting(new HandoverRouting(hooks, delivery, components, presenceTracker));
+        abandoned = failoverBuffer.abandoned();
         returnedStanzas = new ReturnedStanzaHandler(
                 directory,
                 domains,
@@ -197,7 +200,7 @@ public final class Router implements StanzaRouter {
                 undelivered,
                 bounces,
                 refusedStanzas,
-                failoverBuffer.abandoned(),
+                abandoned,
                 meters,
                 this::dispatch,
                 components::isOwn);
@@ -274,6 +277,7 @@ public final class Router implements StanzaRouter {
                             returned.frame(),
                             Duration.between(
                                     returned.at(), dependencies.timers().now()),
+                            abandoned.wasDelayedByOwnLoss(returned),
                             stanza -> fence.discards(stanza, returned.at()));
         } else {
             returnedStanzas.returned(returned);
@@ -427,6 +431,16 @@ public final class Router implements StanzaRouter {
     @Override
     public void refuse(Stanza stanza, StanzaError error, String sequenceId, int sequenceNumber) {
         bounces.bounce(new Envelope(stanza, null, 0, sequenceId, sequenceNumber), error);
+    }
+
+    @Override
+    public void routeRefusal(Stanza error, String sequenceId, int sequenceNumber) {
+        bounces.send(error, sequenceId, sequenceNumber);
+    }
+
+    @Override
+    public boolean hasSenderLeft(Stanza stanza, String session) {
+        return abandoned.hasSenderLeft(stanza, session);
     }
 
     @Override

@@ -92,7 +92,7 @@ public final class Federation implements FederationService, FederationAdminOpera
                 cluster::self,
                 host.isAccountDomain(),
                 new InboundLimiter(() -> policy, timers::nanos),
-                new ReplicatedHandledStanzaCounts(cluster, loop, standby::replicateCount),
+                new ReplicatedHandledStanzaCounts(cluster, loop, standby),
                 new FederationMeters(host.registry()),
                 new LinkedHashSet<>());
         this.links =

@@ -131,8 +131,13 @@ public final class InboundJournal {
 
     /** Continues the stream on another node, which tells the peer that the stanzas up to this position are handled. */
     public void continueAfter(int position) {
+        continueAfter(position, received.isEmpty() ? position : received.getLast().position);
+    }
+
+    /** Like {@link #continueAfter(int)}, for a journal that may lack entries up to the position {@code lastReceived}. */
+    public void continueAfter(int position, int lastReceived) {
         acknowledge(position);
-        offset += SKIPPED_NUMBERS + (received.isEmpty() ? 0 : received.getLast().position - position);
+        offset += SKIPPED_NUMBERS + Math.max(0, lastReceived - position);
         while (!received.isEmpty()) {
             expected.addFirst(received.removeLast());
         }
@@ -141,6 +146,11 @@ public final class InboundJournal {
     /** Starts the time in which the peer resends, because it has just resumed. */
     public void onResumed(long nanos) {
         lastResendNanos = nanos;
+    }
+
+    /** Returns a journal that gives new stanzas the same numbers, and recognizes no earlier ones. */
+    public InboundJournal withoutEntries() {
+        return new InboundJournal(offset);
     }
 
     public boolean isFull() {

@@ -9,6 +9,7 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Sites;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
@@ -36,12 +37,22 @@ public final class AbandonedStanzas {
         lostIndex = cluster.directory().appliedIndex();
     }
 
-    /** Tests a frame that the bus has returned. One that was addressed to this node is the retry of an accepted stanza. */
+    /** A frame that was addressed to this node does not count, because it is the retry of an accepted stanza. */
+    public boolean wasDelayedByOwnLoss(NodeBus.ReturnedFrame returned) {
+        return returned.position() <= lostIndex && !returned.node().equals(cluster.self());
+    }
+
+    public boolean hasSenderLeft(Stanza stanza, String session) {
+        Jid from = stanza.from();
+        return from != null && departedSession(from, session) != null;
+    }
+
+    /** Tests a frame that the bus has returned. */
     boolean contains(Frame.RoutedStanza routed, NodeBus.ReturnedFrame returned) {
         Binding sender = departedSender(
                 routed.recipient(),
                 new Envelope(routed.stanza(), null, routed.hops(), routed.session(), routed.number()));
-        if (sender == null || returned.position() > lostIndex || returned.node().equals(cluster.self())) {
+        if (sender == null || !wasDelayedByOwnLoss(returned)) {
             return false;
         }
         // Within a site, the sender's acknowledgement also waits until the frame's destination has replicated it.
@@ -68,9 +79,13 @@ public final class AbandonedStanzas {
                 || recipient == RecipientSelectionMode.EACH) {
             return null;
         }
+        return departedSession(from, envelope.session());
+    }
+
+    private @Nullable Binding departedSession(Jid from, String session) {
         return sendersOf.apply(from).stream()
                 .flatMap(sender -> cluster.directory().bindings(sender.bare().toString()).stream())
-                .filter(each -> each.session().equals(envelope.session())
+                .filter(each -> each.session().equals(session)
                         && (each.waiting() || !each.node().equals(cluster.self())))
                 .findFirst()
                 .orElse(null);

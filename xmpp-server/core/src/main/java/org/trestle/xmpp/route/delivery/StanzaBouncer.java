@@ -73,10 +73,14 @@ public final class StanzaBouncer {
             meters.dropped(dropReason(stanza));
         } else {
             meters.bounced(error.condition());
-            int number = numbersErrors.getAsBoolean() ? envelope.sequenceNumber() : 0;
-            router.accept(new Envelope(
-                    reply, null, 0, number == 0 ? "" : StanzaOrigin.refusalOf(envelope.session()), number));
+            send(reply, envelope.session(), envelope.sequenceNumber());
         }
+    }
+
+    /** Routes an error with the number of the stanza that it refuses. */
+    public void send(Stanza error, String sequenceId, int sequenceNumber) {
+        int number = numbersErrors.getAsBoolean() ? sequenceNumber : 0;
+        router.accept(new Envelope(error, null, 0, number == 0 ? "" : StanzaOrigin.refusalOf(sequenceId), number));
     }
 
     /**

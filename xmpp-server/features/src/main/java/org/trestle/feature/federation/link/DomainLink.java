@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,9 @@ final class DomainLink {
     private long lastLogIndex;
     private int lastLogNumber;
 
+    /** When this node last learned that it was declared lost. */
+    private OptionalLong lostNanos = OptionalLong.empty();
+
     /** @param creator the principal to which this node charges the link */
     DomainLink(OutboundLinkDependencies services, DomainPair pair, Principal creator) {
         this.services = services;
@@ -138,16 +142,26 @@ final class DomainLink {
     }
 
     /** Resends a forwarded stanza that the bus has returned, together with all others that are unconfirmed. */
-    void returned(QueuedStanza stanza, Duration age) {
+    void returned(QueuedStanza stanza, Duration age, boolean predatesOwnLoss) {
         if (age.compareTo(KEEP_ALIVE) > 0) {
             services.bounce(stanza, NODE_WAS_AWAY); // The owner's duplicate filter may be gone.
             return;
         }
         forwarder.drainTo(buffer::addReturned);
-        buffer.addReturned(stanza, null);
+        if (!predatesOwnLoss || !hasSenderLeft(stanza)) {
+            buffer.addReturned(stanza, null);
+        }
         if (holds == 0) {
             hold();
         }
+    }
+
+    /**
+     * Only a client that has left this node may send its unacknowledged stanza again. If it does not, this node's copy would
+     * arrive behind the client's later stanzas.
+     */
+    private boolean hasSenderLeft(QueuedStanza stanza) {
+        return services.federation.endpoints().router().hasSenderLeft(stanza.stanza(), stanza.sequenceId());
     }
 
     void derivedFromLog(Stanza stanza, long logIndex) {
@@ -307,7 +321,7 @@ final class DomainLink {
             // stanzas that it has seen, and remembers them for longer than a stanza may wait.
             long timeout = Math.min(services.queueTimeoutNanos(), KEEP_ALIVE.toNanos());
             unacknowledged.stream()
-                    .filter(stanza -> now - stanza.queuedNanos() < timeout)
+                    .filter(stanza -> now - stanza.queuedNanos() < timeout && !isAbandoned(stanza))
                     .forEach(stanza -> buffer.addReturned(stanza.queuedAt(now), null));
         } else {
             // The new owner may be past the log entries of these stanzas, so those from the log need sequence numbers.
@@ -323,10 +337,21 @@ final class DomainLink {
         }
     }
 
+    /** Tests a stanza of this node's former queue. If its client got an acknowledgement, the replica has it too. */
+    private boolean isAbandoned(QueuedStanza stanza) {
+        return lostNanos.isPresent() && stanza.queuedNanos() - lostNanos.getAsLong() <= 0 && hasSenderLeft(stanza);
+    }
+
     /** Starts the failover of this link if the lost node was its owner. */
     void nodeLost(NodeId node) {
         if (node.equals(services.cluster.self())) {
             replica.ownEpochEnded();
+            lostNanos = OptionalLong.of(services.federation.nanos());
+            forwarder.drainTo(buffer::addReturned);
+            buffer.discardUnacknowledged(this::hasSenderLeft);
+            if (!buffer.isEmpty()) {
+                hold();
+            }
         }
         if (sender == null) {
             ownership.nodeLost(node);

@@ -46,6 +46,11 @@ final class LinkOwnerNodeStore {
         return subscription;
     }
 
+    boolean isOwner(DomainPair pair, NodeId node) {
+        Row row = tables.get(TABLE, pair.key());
+        return row != null && decode(row).node().equals(node);
+    }
+
     private static Owner decode(Row row) {
         return FORMAT.read(row.value(), in -> new Owner(new NodeId(in.readUTF()), in.readBoolean(), row.version()));
     }

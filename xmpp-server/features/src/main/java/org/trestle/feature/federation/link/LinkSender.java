@@ -414,7 +414,11 @@ final class LinkSender {
     }
 
     void standbyChanged() {
-        replicator.resynchronize();
+        // A standby that has taken the link over would send the queue's stanzas late. This runs again when the node
+        // serves.
+        if (services.cluster.serving() && services.owners.isOwner(pair, services.cluster.self())) {
+            replicator.resynchronize();
+        }
     }
 
     /**

@@ -393,6 +393,8 @@ public final class OutboundLinks implements FederationGateway {
             execute(() -> {
                 if (kind == FederationFrameType.COUNT) {
                     federation.counts().record(key, rest.readInt());
+                } else if (kind == FederationFrameType.JOURNAL) {
+                    federation.counts().recordJournal(key, rest);
                 } else {
                     link(DomainPair.ofKey(key)).receive(from, kind, rest);
                 }
@@ -401,7 +403,7 @@ public final class OutboundLinks implements FederationGateway {
     }
 
     @Override
-    public void returned(ByteBuf frame, Duration age, Predicate<Stanza> isFenced) {
+    public void returned(ByteBuf frame, Duration age, boolean predatesOwnLoss, Predicate<Stanza> isFenced) {
         if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
             return; // A new standby gets the whole queue anyway, and a request for confirmation is repeated.
         }
@@ -409,7 +411,7 @@ public final class OutboundLinks implements FederationGateway {
         if (isFenced.test(stanza.stanza())) {
             return;
         }
-        Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza, age);
+        Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza, age, predatesOwnLoss);
         if (federation.loop().inEventLoop() && !closed) {
             task.run();
         } else {

@@ -9,12 +9,13 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
+import org.trestle.feature.federation.session.ReplicatedHandledStanzaCounts;
 
 /**
  * Sends federation frames to the nodes that hold replicas for this node; see {@link StandbyAssignment#majority}.
  * Confined to the event loop of federation.
  */
-public final class StandbyNodeFrameSender {
+public final class StandbyNodeFrameSender implements ReplicatedHandledStanzaCounts.Replication {
     private final NodeBus bus;
 
     /** The frames that wait for acknowledgements, oldest first. */
@@ -89,8 +90,13 @@ public final class StandbyNodeFrameSender {
         }
     }
 
-    /** Replicates the handled count of an inbound stream; see {@link ReplicatedHandledStanzaCounts.Replication}. */
+    @Override
     public void replicateCount(String key, int count, Runnable task) {
         sendToAll(() -> FederationFrameType.COUNT.about(key).writeInt(count), task);
+    }
+
+    @Override
+    public void replicateJournal(String key, byte[] update, Runnable task) {
+        sendToAll(() -> FederationFrameType.JOURNAL.about(key).writeBytes(update), task);
     }
 }

@@ -3,7 +3,9 @@ package org.trestle.feature.federation.session;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.crypto.Hmac;
 import org.trestle.protocol.jid.Jid;
@@ -12,6 +14,8 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.stream.XmppStream;
@@ -26,22 +30,23 @@ final class FederatedStanzaSender extends Endpoint {
                     StanzaError.Condition.RECIPIENT_UNAVAILABLE, "the first copy was returned")
             .withUnknownOutcome();
 
+    private record Request(int hash, String sequenceId, int number) {}
+
     private final Jid address;
     private final InboundStanzaHandler stanzas;
-    private final boolean numbered;
+    private final boolean toAccounts;
+    private @Nullable Request lastRequest;
 
     /**
      * Creates the endpoint for a remote sender.
      *
-     * @param numbered whether each stanza gets its position in the stream as its sequence number. This is false for
-     *     stanzas to services such as rooms: they expect separate numbers for each sender, but one stream carries many
-     *     senders.
+     * @param toAccounts whether it routes the stanzas of all senders to accounts, or those of one sender to services
      */
     FederatedStanzaSender(
-            Jid address, boolean numbered, InboundStanzaHandler stanzas, XmppStream stream, EndpointContext context) {
+            Jid address, boolean toAccounts, InboundStanzaHandler stanzas, XmppStream stream, EndpointContext context) {
         super(sessionId(address), Priority.ANONYMOUS, stream, context);
         this.address = address;
-        this.numbered = numbered;
+        this.toAccounts = toAccounts;
         this.stanzas = stanzas;
     }
 
@@ -57,6 +62,9 @@ final class FederatedStanzaSender extends Endpoint {
             // The link drops this error as a duplicate, unless the first one was lost.
             context().router().refuse(stanza, REFUSED_BEFORE, sequenceId(), sequenceNumber());
         } else {
+            lastRequest = toAccounts || sequenceNumber() == 0
+                    ? null
+                    : new Request(hashOf(stanza, stanza.to()), sequenceId(), sequenceNumber());
             context().router().route(stanza, this);
         }
     }
@@ -87,10 +95,32 @@ final class FederatedStanzaSender extends Endpoint {
 
     @Override
     protected StreamPosition receivedPosition() {
-        return new StreamPosition(
-                numbered && stanzas.isResumable() ? stanzas.duplicateScope() : id(),
-                numbered ? stanzas.sequenceNumber() : 0,
-                numbered ? stanzas.hasResumedRecently() : stanzas.mayBeResending());
+        return stanzas.position(id(), toAccounts);
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> awaitJournal() {
+        return stanzas.awaitJournal();
+    }
+
+    /**
+     * Gives a service's error the number of the stanza that it refuses, so that a resent copy has no effect. That is the
+     * last one, because a sender's next stanza waits until its change has finished.
+     */
+    @Override
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+        Request request = lastRequest;
+        if (request == null || !stanza.isError() || request.hash() != hashOf(stanza, stanza.from())) {
+            return super.write(stanza, source, copy, origin);
+        }
+        lastRequest = null;
+        context().router().routeRefusal(stanza, request.sequenceId(), request.number());
+        return true;
+    }
+
+    /** Returns a value that a stanza for a service has in common with its error. */
+    private static int hashOf(Stanza stanza, @Nullable Jid service) {
+        return Objects.hash(stanza.name(), stanza.id(), service);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package org.trestle.feature.federation.session;
 
-import java.nio.ByteBuffer;
+import io.netty.buffer.ByteBuf;
 import java.util.Map;
 import java.util.Objects;
 import org.trestle.base.budget.BoundedMap;
@@ -37,17 +37,16 @@ public final class InboundRefusals {
         return bySequence.getOrDefault(StanzaOrigin.refusalOf(stream), Map.of());
     }
 
-    byte[] encode(String stream) {
+    void write(String stream, ByteBuf out) {
         Map<Integer, Integer> refused = of(stream);
-        ByteBuffer out = ByteBuffer.allocate(2 * Integer.BYTES * refused.size());
-        refused.forEach((number, idHash) -> out.putInt(number).putInt(idHash));
-        return out.array();
+        out.writeInt(refused.size());
+        refused.forEach((number, idHash) -> out.writeInt(number).writeInt(idHash));
     }
 
-    /** Adds another node's result of {@link #encode}. */
-    void merge(String stream, byte[] encoded) {
-        for (ByteBuffer in = ByteBuffer.wrap(encoded); in.hasRemaining(); ) {
-            put(StanzaOrigin.refusalOf(stream), in.getInt(), in.getInt());
+    /** Adds what another node has {@linkplain #write written}. */
+    void merge(String stream, ByteBuf in) {
+        for (int count = in.readInt(); count > 0; count--) {
+            put(StanzaOrigin.refusalOf(stream), in.readInt(), in.readInt());
         }
     }
 }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +30,8 @@ import org.trestle.protocol.stanza.StanzaReader;
 import org.trestle.protocol.xml.Token;
 import org.trestle.xmpp.endpoint.PendingCommits;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.stream.StreamError.Condition;
-import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 
 /**
  * Checks, counts and routes the stanzas that arrive on one authenticated stream. This is the only way by which a remote
@@ -82,18 +83,21 @@ final class InboundStanzaHandler {
 
     private final Map<Jid, FederatedStanzaSender> serviceSenders = BoundedMap.lru(MAX_CACHED_SENDERS);
     private FederatedStanzaSender streamSender;
-    private volatile String sequenceId = "";
-    private String duplicateScope = "";
+
+    /** Null unless the stream is resumable. */
+    private volatile @Nullable InboundJournalWriter journal;
+
     private volatile boolean superseded;
     private int received;
     private long total;
 
-    /**
-     * Whether the peer is still resending stanzas after a stream resumption, so that arriving stanzas may be
-     * duplicates.
-     */
-    private boolean resending;
+    /** The number of the first copy of the stanza that is being received, or 0 if the journal has none. */
+    private int originalNumber;
 
+    /** Completes when the journal has dropped the stanzas that are safe. */
+    private CompletableFuture<Void> trimmed = CompletableFuture.completedFuture(null);
+
+    /** When the stream was resumed, if the peer may resend stanzas that are not in the journal. */
     private OptionalLong resumedNanos = OptionalLong.empty();
 
     InboundStanzaHandler(S2sSessionDependencies services, ServerConnection connection, DomainPair pair) {
@@ -118,26 +122,33 @@ final class InboundStanzaHandler {
     }
 
     /**
-     * Starts to count inbound stanzas (XEP-0198) from {@code count}. {@code key} identifies the stream if it is
-     * resumable, and is empty otherwise.
+     * Starts to count inbound stanzas (XEP-0198).
+     *
+     * @param key identifies the stream, or is null if it is not resumable
+     * @param previous the state of the stream that is resumed, or null for a new one
      */
-    void startCounting(String key, int count, boolean resumed) {
-        sequenceId = key;
-        duplicateScope = key;
-        received = count;
-        resending = resumed;
-        if (resumed) {
-            resumedNanos = OptionalLong.of(services.nanos());
-            order.continueFromOtherNode();
+    void startCounting(@Nullable String key, @Nullable InboundStreamState previous) {
+        received = previous == null ? 0 : previous.handled();
+        if (key != null) {
+            journal = new InboundJournalWriter(
+                    services, key, previous == null ? InboundStreamState.ofCount(key, 0) : previous);
         }
     }
 
-    /**
-     * Records that the peer has requested an acknowledgement. After a resumption, this shows that the peer has finished
-     * resending its stanzas.
-     */
-    void acknowledgementRequested() {
-        resending = false;
+    /** @param isJournalComplete whether the journal has every stanza that the peer may resend */
+    void onResumed(boolean isJournalComplete) {
+        if (!isJournalComplete) {
+            resumedNanos = OptionalLong.of(services.nanos());
+        }
+        replicateSnapshot();
+        if (!domains.isEmpty()) {
+            // Unlike a session, a stream moves without a commit, so this node may not have applied its earlier stanzas.
+            connection.await(services.counts().catchUp(), applied -> order.continueFromOtherNode());
+        }
+    }
+
+    void replicateSnapshot() {
+        Objects.requireNonNull(journal).replicateSnapshot();
     }
 
     int received() {
@@ -149,34 +160,30 @@ final class InboundStanzaHandler {
     }
 
     boolean isResumable() {
-        return !sequenceId.isEmpty();
+        return journal != null;
     }
 
-    String sequenceId() {
-        return sequenceId;
+    /**
+     * Returns the numbers of the stanza that is being received. Below feature level 9, a stanza for a service has none,
+     * because the node on which the stream resumes might not use them.
+     */
+    StreamPosition position(String senderId, boolean toAccounts) {
+        InboundJournalWriter writer = journal;
+        boolean mayBeResent = originalNumber != 0
+                || (resumedNanos.isPresent() && services.nanos() - resumedNanos.getAsLong() < MAX_RESEND_NANOS);
+        if (writer == null || !(toAccounts || writer.isReplicated())) {
+            return new StreamPosition(senderId, 0, mayBeResent);
+        }
+        return new StreamPosition(
+                writer.sequenceId(),
+                originalNumber == 0 ? writer.newNumberAt(received + 1) : originalNumber,
+                mayBeResent);
     }
 
-    /** Returns the ID within which the sequence numbers identify stanzas. */
-    String duplicateScope() {
-        return duplicateScope;
-    }
-
-    /** Keeps the sequence numbers of this connection apart from those of the connection that it has resumed. */
-    void separateFromPreviousConnection() {
-        duplicateScope = sequenceId + '-' + StreamLevelXmlBuilder.newId();
-    }
-
-    int sequenceNumber() {
-        return isResumable() ? received + 1 : 0;
-    }
-
-    boolean mayBeResending() {
-        return resending;
-    }
-
-    /** Unlike {@link #mayBeResending}, this also covers a peer that requests acknowledgements while it resends. */
-    boolean hasResumedRecently() {
-        return resumedNanos.isPresent() && services.nanos() - resumedNanos.getAsLong() < MAX_RESEND_NANOS;
+    @Nullable
+    CompletionStage<?> awaitJournal() {
+        InboundJournalWriter writer = journal;
+        return writer == null ? null : writer.awaitAdded();
     }
 
     InboundRefusals refusals() {
@@ -208,9 +215,18 @@ final class InboundStanzaHandler {
         return superseded;
     }
 
-    /** Leaves the unacknowledged stanzas to the connection that has resumed this stream. */
-    void supersede() {
-        superseded = true;
+    /** Records the count of a resumable stream whose connection has closed. */
+    void recordFinalCount() {
+        InboundJournalWriter writer = Objects.requireNonNull(journal);
+        int count = received;
+        if (!isSuperseded()) {
+            services.counts()
+                    .recordFinal(
+                            writer.key(),
+                            () -> writer.replicateCount(count, () -> {}),
+                            this::whenSafe,
+                            () -> superseded = true);
+        }
     }
 
     /** Closes a superseded stream, so that the peer resumes it. The connection may still be dispatching its input. */
@@ -223,12 +239,29 @@ final class InboundStanzaHandler {
     }
 
     /** Runs {@code task} when the stanzas received so far would survive a failure of this node. */
-    void whenSafe(Runnable task) {
+    private void whenSafe(Runnable task) {
         pendingCommits.whenSettled(() -> services.endpoints().replication().whenSafe(streamSender, () -> {
             if (!isSuperseded()) {
                 task.run();
             }
         }));
+    }
+
+    /** Like {@link #whenSafe}, but also replicates the count of a resumable stream. */
+    void whenCountIsSafe(Runnable task) {
+        InboundJournalWriter writer = journal;
+        int count = received;
+        whenSafe(writer == null ? task : () -> writer.replicateCount(count, task));
+    }
+
+    /** Keeps the journal short even if the peer requests no acknowledgements. */
+    private void trimJournal() {
+        InboundJournalWriter writer = journal;
+        if (writer != null && writer.handled() != received && trimmed.isDone()) {
+            CompletableFuture<Void> next = new CompletableFuture<>();
+            trimmed = next;
+            whenCountIsSafe(() -> next.complete(null));
+        }
     }
 
     /**
@@ -237,9 +270,14 @@ final class InboundStanzaHandler {
      */
     void tick() {
         streamSender.tick();
+        trimJournal();
+        if (superseded && isResumable()) {
+            abortSuperseded(); // A full journal would otherwise pause the connection forever.
+        }
     }
 
     void handle(Token.Child child) {
+        InboundJournalWriter writer = journal;
         StanzaParseResult result = reader.read(child);
         int cost = child.content().length + STANZA_OVERHEAD_BYTES;
         if (result instanceof StanzaParseResult.Valid valid) {
@@ -247,7 +285,10 @@ final class InboundStanzaHandler {
             if (!hasValidAddresses(stanza.from(), stanza.to())) {
                 return;
             }
-            cost = route(ContentNamespace.inbound(stanza), cost);
+            Stanza converted = ContentNamespace.inbound(stanza);
+            originalNumber = writer == null ? 0 : writer.add(converted, received + 1);
+            cost = route(converted, cost);
+            originalNumber = 0;
         } else if (result instanceof StanzaParseResult.Refused refused) {
             Stanza reply = refused.reply();
             services.meters().count(Event.STANZA_REFUSED);
@@ -270,6 +311,10 @@ final class InboundStanzaHandler {
         received++;
         total++;
         applyRateLimit(cost);
+        if (writer != null && writer.isFull()) {
+            trimJournal();
+            connection.await(trimmed, done -> {});
+        }
     }
 
     /** Ends the stream unless the stanza is from an authenticated domain to a federated one (RFC 6120 8.1.1.2, 8.1.2.2). */
@@ -302,7 +347,7 @@ final class InboundStanzaHandler {
             }
         } else if (mayBeStored
                 && !services.limiter().admitsStored(Objects.requireNonNull(domains.get(from.domain())), bytes)) {
-            refuse(stanza, OVER_QUOTA);
+            refuseOverQuota(stanza);
         } else {
             services.meters().count(Event.STANZA_RECEIVED);
             sender(from, toAccounts).stanza(stanza);
@@ -333,6 +378,25 @@ final class InboundStanzaHandler {
         return ((Iq) stanza).type() == Iq.Type.SET && !(stanza.to() instanceof FullJid);
     }
 
+    /** Another node may decide differently, so the error has the stanza's number, which the journal must have first. */
+    private void refuseOverQuota(Stanza stanza) {
+        StreamPosition position = streamSender.receivedPosition();
+        StanzaError error = position.mayBeResent() ? OVER_QUOTA.withUnknownOutcome() : OVER_QUOTA;
+        CompletionStage<?> journaled = awaitJournal();
+        if (journaled == null) {
+            refuse(stanza, error);
+            return;
+        }
+        CompletionStage<?> refused = journaled.thenRun(() -> {
+            if (!isSuperseded()) {
+                services.meters().count(Event.STANZA_REFUSED);
+                services.endpoints().router().refuse(stanza, error, position.sequenceId(), position.sequenceNumber());
+            }
+        });
+        deferAckUntil(refused);
+        pending(stanza, refused);
+    }
+
     private void refuse(Stanza stanza, StanzaError error) {
         services.meters().count(Event.STANZA_REFUSED);
         Stanza reply = error.error(stanza);
@@ -361,10 +425,10 @@ final class InboundStanzaHandler {
         return sender;
     }
 
-    private FederatedStanzaSender newSender(Jid address, boolean numbered) {
+    private FederatedStanzaSender newSender(Jid address, boolean toAccounts) {
         return new FederatedStanzaSender(
                 address,
-                numbered,
+                toAccounts,
                 this,
                 new FederatedSenderReplyStream(connection, services.endpoints().router()),
                 services.endpoints());

@@ -1,7 +1,9 @@
 package org.trestle.feature.federation.session;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -11,23 +13,19 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.NodeId;
 
 /**
- * Keeps the handled counts (XEP-0198 5) of resumable inbound streams from other servers. Each count is replicated to
+ * Keeps the handled counts (XEP-0198 5) and journals of resumable inbound streams from other servers. Each count is replicated to
  * the standby node before it is acknowledged to the remote server. That server can therefore resume its stream on any
  * node, even after this node has failed. Confined to the federation event loop.
  */
 public final class ReplicatedHandledStanzaCounts {
     private static final String SUBJECT = "federation-count";
-    private static final String REFUSALS_SUBJECT = "federation-refusals";
     private static final int MAX_STREAMS = 20_000;
 
     /**
@@ -39,10 +37,13 @@ public final class ReplicatedHandledStanzaCounts {
     /** How long a resumption waits for the last stanzas of the previous connection. The peer resends them otherwise. */
     private static final int FINAL_COUNT_TIMEOUT_MILLIS = 300;
 
-    /** Replicates the handled count of an inbound stream to the standby node. */
+    /** Replicates the state of an inbound stream to the standby node. */
     public interface Replication {
         /** Runs {@code task} on the event loop when the standby has the count, or at once if there is no standby. */
-        void replicate(String key, int count, Runnable task);
+        void replicateCount(String key, int count, Runnable task);
+
+        /** Like {@link #replicateCount}, for an update that the standby passes to {@code recordJournal}. */
+        void replicateJournal(String key, byte[] update, Runnable task);
     }
 
     private final Cluster cluster;
@@ -51,7 +52,7 @@ public final class ReplicatedHandledStanzaCounts {
     private final InboundRefusals refusals = new InboundRefusals();
     private final Map<String, ServerSession> live = new HashMap<>();
     private final Map<String, CompletableFuture<Void>> finalCounts = new HashMap<>();
-    private final Map<String, Integer> counts = BoundedMap.lru(MAX_STREAMS);
+    private final InboundStreamReplicas replicas = new InboundStreamReplicas();
 
     /** For each closed connection whose final count has not been recorded, the action that discards its waiting stanzas. */
     private final Map<String, Runnable> unfinished = BoundedMap.lru(MAX_STREAMS);
@@ -69,11 +70,6 @@ public final class ReplicatedHandledStanzaCounts {
                         SUBJECT,
                         request -> CompletableFuture.completedFuture(new String(request, StandardCharsets.UTF_8))
                                 .thenComposeAsync(this::release, loop));
-        cluster.rpc()
-                .register(
-                        REFUSALS_SUBJECT,
-                        request -> CompletableFuture.supplyAsync(
-                                () -> refusals.encode(new String(request, StandardCharsets.UTF_8)), loop));
     }
 
     public InboundRefusals refusals() {
@@ -85,28 +81,37 @@ public final class ReplicatedHandledStanzaCounts {
         return "s2s-" + UUID.nameUUIDFromBytes((remote + ' ' + resumptionId).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Records a count, unless a higher one is known. Counts wrap around, so they are compared by subtraction. */
+    /** Records a count, unless a later state is known. */
     public void record(String key, int count) {
-        counts.merge(key, count, ReplicatedHandledStanzaCounts::higher);
+        replicas.recordCount(key, count);
     }
 
-    private static int higher(int one, int other) {
-        return one - other > 0 ? one : other;
+    public void recordJournal(String key, ByteBuf update) {
+        replicas.apply(key, update);
+    }
+
+    boolean supportsJournals() {
+        return cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
     }
 
     void replicate(String key, int count, Runnable task) {
         record(key, count);
-        replication.replicate(key, count, task);
+        replication.replicateCount(key, count, task);
     }
 
-    /** Sends the counts of all open streams to new standby nodes. An idle stream could not be resumed otherwise. */
+    void replicateJournal(String key, byte[] update, Runnable task) {
+        recordJournal(key, Unpooled.wrappedBuffer(update));
+        replication.replicateJournal(key, update, task);
+    }
+
+    /** Sends the state of all open streams to new standby nodes. An idle stream could not be resumed otherwise. */
     public void replicateAll() {
-        for (String key : List.copyOf(live.keySet())) {
-            Integer count = counts.get(key);
-            if (count != null) {
-                replication.replicate(key, count, () -> {});
-            }
-        }
+        List.copyOf(live.values()).forEach(ServerSession::replicateSnapshot);
+    }
+
+    /** Completes when this node has applied what a stream's previous node has committed. */
+    CompletionStage<Void> catchUp() {
+        return cluster.tables().barrier();
     }
 
     /**
@@ -117,14 +122,14 @@ public final class ReplicatedHandledStanzaCounts {
      * @param supersede runs if the stream is resumed before that. The peer then resends the stanzas, and the closed connection
      *     must not handle them too, because it might refuse one whose other copy is delivered.
      */
-    void recordFinal(String key, int count, Consumer<Runnable> whenSafe, Runnable supersede) {
+    void recordFinal(String key, Runnable recordCount, Consumer<Runnable> whenSafe, Runnable supersede) {
         unfinished.put(key, supersede);
         CompletableFuture<Void> recorded = new CompletableFuture<>();
         finalCounts.put(key, recorded);
         recorded.thenRun(() -> finalCounts.remove(key, recorded));
         whenSafe.accept(() -> {
             unfinished.remove(key, supersede);
-            record(key, count);
+            recordCount.run();
             recorded.complete(null);
         });
         if (!recorded.isDone() && !loop.isShuttingDown()) {
@@ -142,43 +147,25 @@ public final class ReplicatedHandledStanzaCounts {
 
     /**
      * Prepares the resumption of an inbound stream on this node. It asks all reachable nodes to close the stream's
-     * previous connection, and completes with the highest handled count that any of them reports.
+     * previous connection, and completes with the latest state that any of them reports.
      */
-    CompletionStage<Optional<Integer>> claim(String key) {
-        CompletionStage<Optional<Integer>> highest = release(key).thenApply(ReplicatedHandledStanzaCounts::decode);
+    CompletionStage<Optional<InboundStreamState>> claim(String key) {
+        CompletionStage<Optional<InboundStreamState>> latest = release(key).thenApply(reply -> readReply(key, reply));
         for (ClusterStatus.Peer peer : cluster.status().servers()) {
             if (peer.up() && !peer.id().equals(cluster.self())) {
-                CompletableFuture<Optional<Integer>> answer = new CompletableFuture<>();
-                AtomicBoolean reached = new AtomicBoolean();
+                CompletableFuture<Optional<InboundStreamState>> answer = new CompletableFuture<>();
                 loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
                 cluster.rpc()
                         .call(peer.id(), SUBJECT, key.getBytes(StandardCharsets.UTF_8))
-                        .whenComplete((reply, failure) -> {
-                            reached.set(failure == null);
-                            answer.complete(failure == null ? decode(reply) : Optional.empty());
-                        });
-                highest = highest.thenCombine(
-                        answer.thenCompose(count ->
-                                reached.get() ? fetchRefusals(peer.id(), key).thenApply(done -> count) : answer),
+                        .thenApplyAsync(reply -> readReply(key, reply), loop)
+                        .whenComplete((state, failure) -> answer.complete(failure == null ? state : Optional.empty()));
+                latest = latest.thenCombine(
+                        answer,
                         (one, other) -> Stream.concat(one.stream(), other.stream())
-                                .reduce(ReplicatedHandledStanzaCounts::higher));
+                                .reduce((first, second) -> second.isNewerThan(first) ? second : first));
             }
         }
-        return highest;
-    }
-
-    /** Learns what a node has refused, after that node has closed the stream's previous connection. */
-    private CompletionStage<Void> fetchRefusals(NodeId node, String key) {
-        if (cluster.level() < Cluster.LEVEL_FENCED_DELIVERY) {
-            return CompletableFuture.completedFuture(null);
-        }
-        CompletableFuture<Void> fetched = new CompletableFuture<>();
-        loop.schedule(() -> fetched.complete(null), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-        cluster.rpc()
-                .call(node, REFUSALS_SUBJECT, key.getBytes(StandardCharsets.UTF_8))
-                .thenAcceptAsync(reply -> refusals.merge(key, reply), loop)
-                .whenComplete((merged, failure) -> fetched.complete(null));
-        return fetched;
+        return latest;
     }
 
     private CompletionStage<byte[]> release(String key) {
@@ -193,19 +180,33 @@ public final class ReplicatedHandledStanzaCounts {
                     if (supersede != null) {
                         supersede.run();
                     }
-                    return encode(counts.get(key));
+                    return reply(key);
                 });
     }
 
-    private static byte[] encode(@Nullable Integer count) {
-        return count == null
-                ? new byte[0]
-                : ByteBuffer.allocate(Integer.BYTES).putInt(count).array();
+    /** Below feature level 9, a reply is empty or has only the count. From that level on, it is always longer. */
+    private byte[] reply(String key) {
+        InboundStreamState state = replicas.get(key);
+        ByteBuf out = Unpooled.buffer();
+        if (supportsJournals() || (state != null && state.hasJournal())) {
+            refusals.write(key, out);
+            out.writeBoolean(state != null);
+            if (state != null) {
+                out.writeBytes(state.encode());
+            }
+        } else if (state != null) {
+            out.writeInt(state.handled());
+        }
+        return ByteBufUtil.getBytes(out);
     }
 
-    private static Optional<Integer> decode(byte[] reply) {
-        return reply.length == Integer.BYTES
-                ? Optional.of(ByteBuffer.wrap(reply).getInt())
-                : Optional.empty();
+    /** Returns the state in a node's reply, and records what that node has refused. */
+    private Optional<InboundStreamState> readReply(String key, byte[] reply) {
+        ByteBuf in = Unpooled.wrappedBuffer(reply);
+        if (reply.length <= Integer.BYTES) {
+            return in.isReadable() ? Optional.of(InboundStreamState.ofCount(key, in.readInt())) : Optional.empty();
+        }
+        refusals.merge(key, in);
+        return in.readBoolean() ? Optional.of(InboundStreamState.read(in)) : Optional.empty();
     }
 }

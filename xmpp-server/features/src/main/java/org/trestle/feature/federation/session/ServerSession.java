@@ -24,7 +24,7 @@ import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 /**
  * An authenticated stream with another server, and its stream management (XEP-0198). Confined to the event loop.
  *
- * <p>Each inbound stanza of a resumable stream gets its position in the stream as its sequence number. If the peer
+ * <p>Each inbound stanza of a resumable stream gets its sequence number from a journal. If the peer
  * resends stanzas after a failover, the recipients use these numbers to drop the duplicates, as they do for a resuming
  * client.
  */
@@ -55,6 +55,10 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
     private @Nullable Consumer<ServerSession> reverseOffer;
     private Management management = Management.OFF;
     private @Nullable String resumptionId;
+
+    /** The inbound state of the stream that this server has asked to resume, until the peer answers. */
+    private @Nullable InboundStreamState previousState;
+
     private int sent;
     private int acknowledged;
     private int pendingRequests;
@@ -104,10 +108,16 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
         }
         management = Management.RESUMING;
         resumptionId = previousId;
-        connection.await(services.counts().claim(key(previousId)), count -> {
-            inbound.startCounting("", count.orElse(0), false);
+        connection.await(services.counts().claim(key(previousId)), state -> {
+            int handled = state.map(InboundStreamState::handled).orElse(0);
+            // In the reverse direction, a link continues with the head of its queue and not at the handled count.
+            // Without a
+            // journal, a new stanza could get the number of an earlier one, so it needs another sequence ID.
+            previousState = state.filter(InboundStreamState::hasJournal)
+                    .orElseGet(() ->
+                            InboundStreamState.ofCount(key(previousId) + '-' + StreamLevelXmlBuilder.newId(), handled));
             connection.sendXml(ServerStreamElements.management(
-                    "resume", ServerStreamElements.attribute("previd", previousId) + count(count.orElse(0))));
+                    "resume", ServerStreamElements.attribute("previd", previousId) + count(handled)));
         });
     }
 
@@ -176,7 +186,7 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
         } else if (management == Management.ENABLING && name.equals("enabled")) {
             String id = tag.attribute("id");
             boolean resumable = isTrue(tag.attribute("resume")) && id != null && id.length() <= MAX_RESUMPTION_ID_CHARS;
-            startManagement(resumable ? id : null, 0, 0, false);
+            startManagement(resumable ? id : null, null, 0);
         } else if (management == Management.RESUMING && (name.equals("resumed") || name.equals("failed"))) {
             handleResumptionResult(name.equals("resumed"), handledCount(tag));
         } else if (management == Management.ENABLING && name.equals("failed")) {
@@ -203,7 +213,7 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
     private void enable(boolean resumable) {
         if (!resumable) {
             connection.sendXml(ServerStreamElements.management("enabled", ""));
-            startManagement(null, 0, 0, false);
+            startManagement(null, null, 0);
             return;
         }
         // Replicate the stream's ID to the standby node before confirming it, so that the peer can resume the stream
@@ -215,54 +225,55 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
         connection.await(replicated, done -> {
             connection.sendXml(ServerStreamElements.management(
                     "enabled", " resume='true'" + ServerStreamElements.attribute("id", id)));
-            startManagement(id, 0, 0, false);
+            startManagement(id, null, 0);
         });
     }
 
     private void resume(String id, @Nullable Integer peerCount) {
         management = Management.RESUMING;
-        connection.await(services.counts().claim(key(id)), count -> {
+        connection.await(services.counts().claim(key(id)), state -> {
             management = Management.OFF;
-            if (count.isEmpty() || peerCount == null) {
+            if (state.isEmpty() || peerCount == null) {
                 connection.sendXml("<failed xmlns='" + Namespaces.STREAM_MANAGEMENT + "'><item-not-found xmlns='"
                         + Namespaces.STANZA_ERRORS + "'/></failed>");
             } else {
-                services.counts().replicate(key(id), count.get(), () -> {});
                 connection.sendXml(ServerStreamElements.management(
-                        "resumed", ServerStreamElements.attribute("previd", id) + count(count.get())));
-                startManagement(id, count.get(), peerCount, true);
+                        "resumed",
+                        ServerStreamElements.attribute("previd", id)
+                                + count(state.get().handled())));
+                startManagement(id, state.get(), peerCount);
             }
         });
     }
 
     private void handleResumptionResult(boolean resumed, @Nullable Integer peerCount) {
+        InboundStreamState previous = previousState;
+        previousState = null;
         boolean plausible =
                 peerCount != null && Objects.requireNonNull(listener).previousCount(peerCount);
         if (!resumed) {
             requestManagement();
         } else if (plausible && peerCount != null) {
-            startManagement(resumptionId, inbound.received(), peerCount, true);
+            startManagement(resumptionId, previous, peerCount);
         } else {
             connection.fail(Condition.UNDEFINED_CONDITION, "the handled count of the resumed stream is impossible");
         }
     }
 
-    private void startManagement(@Nullable String id, int inboundCount, int outboundCount, boolean resumed) {
+    /** @param previous the state of the stream that is resumed, or null for a new one */
+    private void startManagement(@Nullable String id, @Nullable InboundStreamState previous, int outboundCount) {
+        boolean resumed = previous != null;
         management = Management.ON;
         resumptionId = id;
         sent = outboundCount;
         acknowledged = outboundCount;
-        inbound.startCounting(id == null ? "" : key(id), inboundCount, resumed);
+        inbound.startCounting(id == null ? null : key(id), previous);
         if (id != null) {
-            services.counts().attach(inbound.sequenceId(), this);
+            services.counts().attach(key(id), this);
         }
-        if (resumed) {
+        if (previous != null) {
             services.meters().count(Event.RESUMED);
-        }
-        if (resumed && stream.initiated()) {
-            // In the reverse direction, a link continues with the head of its queue and not at the handled count. A new
-            // stanza could then get the number of an earlier one, and would be dropped as a duplicate.
-            inbound.separateFromPreviousConnection();
+            inbound.onResumed(previous.hasJournal() && !stream.initiated());
         }
         connection.cancelDeadline();
         if (stream.initiated()) {
@@ -273,7 +284,6 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
     }
 
     private void answerRequest() {
-        inbound.acknowledgementRequested();
         if (pendingRequests >= MAX_PENDING_REQUESTS) {
             requestSkipped = true;
             return;
@@ -294,14 +304,14 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
      */
     private void acknowledge(Runnable then) {
         int handled = inbound.received();
-        Runnable answer = () -> {
+        inbound.whenCountIsSafe(() -> {
             connection.sendXml(ServerStreamElements.management("a", count(handled)));
             then.run();
-        };
-        inbound.whenSafe(
-                inbound.isResumable()
-                        ? () -> services.counts().replicate(inbound.sequenceId(), handled, answer)
-                        : answer);
+        });
+    }
+
+    void replicateSnapshot() {
+        inbound.replicateSnapshot();
     }
 
     private void handleAcknowledgement(@Nullable Integer count) {
@@ -433,12 +443,10 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
     @Override
     public void closed(String reason) {
         services.sessions().remove(this);
-        if (inbound.isResumable()) {
-            services.counts().detach(inbound.sequenceId(), this);
-            if (!inbound.isSuperseded()) {
-                services.counts()
-                        .recordFinal(inbound.sequenceId(), inbound.received(), inbound::whenSafe, inbound::supersede);
-            }
+        String id = resumptionId();
+        if (id != null) {
+            services.counts().detach(key(id), this);
+            inbound.recordFinalCount();
         }
         notifyListener(reason);
     }

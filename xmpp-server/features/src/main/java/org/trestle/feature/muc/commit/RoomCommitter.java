@@ -26,6 +26,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.UserSession;
 
@@ -258,28 +259,26 @@ public final class RoomCommitter {
      * Commits a groupchat message. It does not wait for the sender's previous message, so a retry would change their order.
      * It therefore has no preconditions, and each node checks the sender's voice when it applies the message.
      */
-    public CompletionStage<?> commitMessage(Stanza stanza, ConnectedPeer sender, boolean largeRoom, Decision decision) {
-        CompletionStage<?> committed = submitMessage(stanza, sender, largeRoom, decision);
+    public CompletionStage<?> commitMessage(
+            Stanza stanza, ConnectedPeer sender, StreamPosition position, boolean largeRoom, Decision decision) {
+        CompletionStage<?> committed = submitMessage(stanza, sender, position, largeRoom, decision);
         backlog.track(stanza, sender, committed);
         return committed;
     }
 
     private CompletionStage<?> submitMessage(
-            Stanza stanza, ConnectedPeer sender, boolean largeRoom, Decision decision) {
+            Stanza stanza, ConnectedPeer sender, StreamPosition position, boolean largeRoom, Decision decision) {
         CompletionStage<Tables.Outcome> written;
         try {
             written = write(sender, decision, change -> commit(change, sender, largeRoom));
         } catch (RoomException refused) {
-            refuse(stanza, sender, qualified(refused, sender.mayBeResending()));
+            refuseAt(position, stanza, sender, refused);
             return NOTHING;
         }
         if (written == null) {
             return NOTHING;
         }
 
-        String sequenceId = sender.sequenceId();
-        int number = sender.sequenceNumber();
-        boolean mayBeResent = sender.mayBeResending();
         written.whenComplete((outcome, failed) -> {
             if (failed != null) {
                 RoomException error = failed instanceof RoomException refused
@@ -288,7 +287,11 @@ public final class RoomCommitter {
                                 CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
                 sender.onLoop(() -> {
                     if (!sender.willResend()) {
-                        router.refuse(stanza, qualified(error, mayBeResent).error(), sequenceId, number);
+                        router.refuse(
+                                stanza,
+                                qualified(error, position.mayBeResent()).error(),
+                                position.sequenceId(),
+                                position.sequenceNumber());
                     }
                 });
             }
@@ -302,12 +305,21 @@ public final class RoomCommitter {
 
     /** Refuses the stanza that is being handled. A client's error has its number, so that a resent copy has no effect. */
     public void refuseCurrent(Stanza stanza, ConnectedPeer sender, RoomException refused) {
-        RoomException error = qualified(refused, sender.mayBeResending());
+        refuseAt(positionOf(sender), stanza, sender, refused);
+    }
+
+    /** Returns the numbers of the stanza that is being handled. */
+    public static StreamPosition positionOf(ConnectedPeer sender) {
+        return new StreamPosition(sender.sequenceId(), sender.sequenceNumber(), sender.mayBeResending());
+    }
+
+    private void refuseAt(StreamPosition position, Stanza stanza, ConnectedPeer sender, RoomException refused) {
+        RoomException error = qualified(refused, position.mayBeResent());
         if (sender instanceof UserSession
                 && sender.isResumable()
                 && !sender.willResend()
                 && !(stanza instanceof Presence)) {
-            router.refuse(stanza, error.error(), sender.sequenceId(), sender.sequenceNumber());
+            router.refuse(stanza, error.error(), position.sequenceId(), position.sequenceNumber());
         } else {
             refuse(stanza, sender, error);
         }

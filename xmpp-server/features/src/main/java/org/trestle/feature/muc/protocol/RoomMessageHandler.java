@@ -34,6 +34,7 @@ import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 
 /** Handles groupchat messages, private messages, invitations and subject changes (XEP-0045 7.4, 7.5, 7.8, 8.1). */
 final class RoomMessageHandler {
@@ -92,6 +93,7 @@ final class RoomMessageHandler {
      *
      * @param number its sequence number in the sender's session
      * @param resumable whether the sender may send the message again after a failover
+     * @param serverStream the message's number in another server's stream, or null
      */
     Change groupchat(
             LiveRoom live,
@@ -100,6 +102,7 @@ final class RoomMessageHandler {
             Principal principal,
             int number,
             boolean resumable,
+            @Nullable StreamPosition serverStream,
             long now)
             throws RoomException {
         Room room = RoomPresenceHandler.room(live);
@@ -151,6 +154,10 @@ final class RoomMessageHandler {
             // Two nodes may commit a connector's message at once, and must agree on whether it was refused.
             ArchiveDeduplicationTable.requireNew(
                     change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);
+        }
+        if (serverStream != null && RoomArchive.isAtomic(entry)) {
+            ArchiveDeduplicationTable.requireNewOnStream(
+                    change, ArchiveDeduplicationTable.ROOMS + serverStream.sequenceId(), serverStream.sequenceNumber());
         }
         if (belongsInHistory(message.content())) {
             store.publishMessage(change, live, entry, origin);

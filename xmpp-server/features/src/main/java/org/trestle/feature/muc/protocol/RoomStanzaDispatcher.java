@@ -44,6 +44,7 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.session.UserSession;
 
@@ -376,9 +377,10 @@ public final class RoomStanzaDispatcher {
             return message;
         }
         int number = sender.sequenceNumber();
+        String scope = FederationGateway.isRemoteSession(sender.id()) ? sender.sequenceId() : sender.sessionId();
         UUID id = number == 0
                 ? UUID.randomUUID()
-                : UUID.nameUUIDFromBytes((sender.sessionId() + ' ' + number).getBytes(StandardCharsets.UTF_8));
+                : UUID.nameUUIDFromBytes((scope + ' ' + number).getBytes(StandardCharsets.UTF_8));
         return new Message(
                 message.type(), message.to(), message.from(), id.toString(), message.lang(), message.content());
     }
@@ -391,10 +393,11 @@ public final class RoomStanzaDispatcher {
     }
 
     private void toRoom(Message message, BareJid room, ConnectedPeer sender) {
+        boolean unlocks = RoomMessageHandler.unlocks(store.at(room), message);
         Commit commit = message.type() == Message.Type.GROUPCHAT
-                ? groupchat(message, room, sender)
+                ? groupchat(message, room, sender, unlocks)
                 : () -> formOrInvitation(message, room, sender);
-        if (RoomMessageHandler.unlocks(store.at(room), message)) {
+        if (unlocks) {
             sender.deferAckUntil(committer
                     .changeForAll(
                             message,
@@ -416,14 +419,18 @@ public final class RoomStanzaDispatcher {
     }
 
     /** Prepares the commit of a groupchat message, which may be started after the stanza has been routed. */
-    private Commit groupchat(Message message, BareJid room, ConnectedPeer sender) {
+    private Commit groupchat(Message message, BareJid room, ConnectedPeer sender, boolean unlocks) {
+        // Read the sequence number now, because it is available only while this stanza is being routed.
+        StreamPosition position = RoomCommitter.positionOf(sender);
+        boolean isRemote = FederationGateway.isRemoteSession(sender.id());
         // After a session has been resumed on this node, a resent message may already have been committed through the
         // previous node.
-        boolean mayBeDuplicate = hasMigrated(sender)
-                || isConnector(sender)
-                || (FederationGateway.isRemoteSession(sender.id()) && sender.mayBeResending());
-        // Read the sequence number now, because it is available only while this stanza is being routed.
-        int number = sender.sequenceNumber();
+        boolean mayBeDuplicate = hasMigrated(sender) || isConnector(sender) || (isRemote && position.mayBeResent());
+        // A remote occupant outlives its server's streams, so the stream and not the room keeps its highest number.
+        // That
+        // excludes a message that unlocks the room, because those of the stream's other senders can overtake it.
+        int number = isRemote ? 0 : position.sequenceNumber();
+        StreamPosition serverStream = isRemote && !unlocks ? position : null;
         if (sender instanceof UserSession session && session.wasCommitted(number)) {
             return () -> CompletableFuture.completedFuture(null);
         }
@@ -436,11 +443,19 @@ public final class RoomStanzaDispatcher {
                                     || store.departures().covers(sender.sessionId(), room, number))
                     ? null
                     : messageHandler.groupchat(
-                            live, whole, sender.sessionId(), sender.principal(), number, keepsNumbers(sender), now());
+                            live,
+                            whole,
+                            sender.sessionId(),
+                            sender.principal(),
+                            number,
+                            keepsNumbers(sender),
+                            serverStream,
+                            now());
         };
         return () -> MucElements.isSubject(message)
                 ? committer.change(message, sender, decision, () -> {})
-                : committer.commitMessage(message, sender, store.at(room).isLarge(), decision);
+                : committer.commitMessage(
+                        message, sender, position, store.at(room).isLarge(), decision);
     }
 
     private CompletionStage<?> formOrInvitation(Message message, BareJid room, ConnectedPeer sender) {

@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.federation.link.StandbyNodeFrameSender;
 import org.trestle.server.TestCluster;
 
 /** Tests that exactly one connection handles each stanza of a stream that another server resumes. */
@@ -27,7 +28,7 @@ final class ReplicatedHandledStanzaCountsTest {
     void start() throws Exception {
         cluster = new TestCluster(1);
         loop = cluster.loop();
-        counts = new ReplicatedHandledStanzaCounts(cluster.node(0), loop, (key, count, task) -> task.run());
+        counts = new ReplicatedHandledStanzaCounts(cluster.node(0), loop, new StandbyNodeFrameSender(cluster.node(0)));
     }
 
     @AfterEach
@@ -41,8 +42,8 @@ final class ReplicatedHandledStanzaCountsTest {
                 .thenComposeAsync(
                         key -> {
                             counts.record(key, 2);
-                            counts.recordFinal(key, 5, whenSafe, () -> superseded.set(true));
-                            return counts.claim(key);
+                            counts.recordFinal(key, () -> counts.record(key, 5), whenSafe, () -> superseded.set(true));
+                            return counts.claim(key).thenApply(state -> state.map(InboundStreamState::handled));
                         },
                         loop));
     }
