@@ -10,13 +10,6 @@ import org.jspecify.annotations.Nullable;
  * before it is declared up, so a member that has never been up has none. Thread-safe.
  */
 public final class Sites {
-    /** The table of the rows. They belong to one cluster, so backups do not restore them. */
-    public static final String TABLE = "cluster";
-
-    /** The key of the row that names the preferred site. */
-    public static final String PREFERRED = "preferred-site";
-
-    private static final String PLACEMENT = "placement/";
     private static final String WITNESS = " witness";
     private static final String DISCARDED = "witness-discarded/";
 
@@ -27,7 +20,7 @@ public final class Sites {
     }
 
     public Placement placementOf(NodeId member) {
-        return decode(tables.get(TABLE, key(member)));
+        return decode(tables.get(ClusterRow.TABLE, key(member)));
     }
 
     /** Returns the member's site label, or an empty string if it has none. */
@@ -65,27 +58,28 @@ public final class Sites {
 
     /** Returns the site that should have the leader, or an empty string if any site may. */
     public String preferred() {
-        return text(tables.get(TABLE, PREFERRED));
+        return text(tables.get(ClusterRow.TABLE, ClusterRow.PREFERRED_SITE.key()));
     }
 
     /** Sets the site that should have the leader. An empty string removes the preference. */
     public CompletionStage<Void> prefer(String site) {
         Change.Builder change = site.isEmpty()
-                ? Change.of().delete(TABLE, PREFERRED)
-                : Change.of().put(TABLE, PREFERRED, encode(new Placement(site, false)));
+                ? Change.of().delete(ClusterRow.TABLE, ClusterRow.PREFERRED_SITE.key())
+                : Change.of()
+                        .put(ClusterRow.TABLE, ClusterRow.PREFERRED_SITE.key(), encode(new Placement(site, false)));
         return tables.commit(change.build()).thenAccept(outcome -> {});
     }
 
     /** Adds a write of the member's placement to the change. */
     public static Change.Builder record(Change.Builder change, NodeId member, Placement placement) {
         return placement.equals(Placement.NONE)
-                ? change.delete(TABLE, key(member))
-                : change.put(TABLE, key(member), encode(placement));
+                ? change.delete(ClusterRow.TABLE, key(member))
+                : change.put(ClusterRow.TABLE, key(member), encode(placement));
     }
 
     /** Returns the key of the row that holds the member's placement. */
     public static String key(NodeId member) {
-        return PLACEMENT + member;
+        return ClusterRow.PLACEMENT.key(member.toString());
     }
 
     /** Parses the row that holds a member's placement. A row in an unknown format counts as missing. */

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.cluster.api.ClusterRow;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.InviteToken;
@@ -119,7 +119,8 @@ final class TakeoverProcedure {
                 rows.add(former.row());
             }
         }
-        for (String key : List.of(MembershipMetadataTable.CLUSTERED, MembershipMetadataTable.TRUST, Sites.PREFERRED)) {
+        for (String key : List.of(
+                MembershipMetadataTable.CLUSTERED, MembershipMetadataTable.TRUST, ClusterRow.PREFERRED_SITE.key())) {
             Row row = host.tables().get(MembershipMetadataTable.TABLE, key);
             if (row != null) {
                 rows.add(row);

@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterRow;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.LatestStoreWritePosition;
@@ -248,7 +249,7 @@ public final class ClusterState implements StateMachine {
 
     /** Returns the member's site, and whether it is a witness. */
     public Placement placementOf(NodeId member) {
-        return Sites.decode(tables.table(Sites.TABLE).get(Sites.key(member)));
+        return Sites.decode(tables.table(ClusterRow.TABLE).get(Sites.key(member)));
     }
 
     /** Like {@link #memberRowsChange(NodeId, long, Placement)}, for a member without a site label. */

@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
@@ -277,7 +278,7 @@ public final class ComponentLink extends FailoverLink {
 
     /** The origin of an error names the sequence and the number of the stanza that it refuses. */
     private void recordRefusal(String originId) {
-        if (originId.startsWith(ReceivedOriginSet.REFUSAL_PREFIX) && originId.contains('/' + uniqueName + '/')) {
+        if (new SequenceId(originId).isOfRefusals() && originId.contains('/' + uniqueName + '/')) {
             Integer number = Ints.tryParse(originId.substring(originId.lastIndexOf('/') + 1));
             if (number != null) {
                 output.onRefused(number);

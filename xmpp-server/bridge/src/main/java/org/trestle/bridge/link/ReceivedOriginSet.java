@@ -8,6 +8,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BoundedMap;
+import org.trestle.protocol.connector.SequenceId;
 
 /**
  * Remembers the origins of the latest stanzas for a component, over all its connections, so that a stanza that the
@@ -21,9 +22,6 @@ final class ReceivedOriginSet {
     static final int GENERATION_SIZE = 130_000;
 
     private static final int MAX_SENDERS = 30_000;
-
-    /** Marks an error that has the number of the refused stanza. These arrive in any order. */
-    static final String REFUSAL_PREFIX = "!";
 
     /** No node resends a stanza this late. A sender that was idle for longer may have a number that has wrapped around. */
     private static final long RESEND_WINDOW_NANOS = Duration.ofMinutes(5).toNanos();
@@ -78,7 +76,7 @@ final class ReceivedOriginSet {
             sender.generation = generation;
         }
         if (sender.forgotten != 0 && number - sender.forgotten <= 0) {
-            if (number != sender.forgotten && origin.startsWith(REFUSAL_PREFIX)) {
+            if (number != sender.forgotten && new SequenceId(origin.substring(0, slash)).isOfRefusals()) {
                 warn("delivering errors for old stanzas, which may be duplicates");
                 return true;
             }

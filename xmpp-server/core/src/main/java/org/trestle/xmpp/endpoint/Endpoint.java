@@ -18,6 +18,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
@@ -60,7 +61,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
      * The prefix of the key under which presence sent to a component is tracked (see {@link #audience}). No session ID
      * contains this character, so the keys cannot collide.
      */
-    public static final String COMPONENT_AUDIENCE = "@";
+    public static final String COMPONENT_AUDIENCE = SequenceId.COMPONENT_PREFIX;
 
     /** How long a connector may be silent, although it writes several times per second. Its connection is closed then. */
     public static final Duration CONNECTOR_SILENCE_TIMEOUT = Duration.ofSeconds(3);

@@ -1,20 +1,20 @@
 package org.trestle.xmpp.policy;
 
+import static org.trestle.cluster.api.ClusterRow.DRAINING_SITE;
+
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterRow;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Sites;
 
 /**
  * The sites that an operator has drained for maintenance. Unlike the drain of a node, that of a site outlasts restarts.
  * Thread-safe.
  */
 public final class DrainingSites {
-    private static final String PREFIX = "draining-site/";
 
     private final Cluster cluster;
 
@@ -24,7 +24,7 @@ public final class DrainingSites {
 
     /** Returns whether an operator has drained the site, and has not ended the drain. */
     public boolean contains(String site) {
-        return !site.isEmpty() && cluster.tables().get(Sites.TABLE, PREFIX + site) != null;
+        return !site.isEmpty() && cluster.tables().get(ClusterRow.TABLE, DRAINING_SITE.key(site)) != null;
     }
 
     /**
@@ -41,16 +41,15 @@ public final class DrainingSites {
 
     /** Returns the labels of the drained sites in alphabetical order. */
     public List<String> all() {
-        return cluster.tables().rows(Sites.TABLE).stream()
-                .map(Row::key)
-                .filter(key -> key.startsWith(PREFIX))
-                .map(key -> key.substring(PREFIX.length()))
+        return DRAINING_SITE
+                .rows(cluster.tables())
+                .map(DRAINING_SITE::subjectOf)
                 .toList();
     }
 
     /** Marks a site and its nodes in one change, so that none of these nodes hands its work to another of them. */
     public CompletionStage<?> add(String site, List<NodeId> nodes, Instant since) {
-        Change.Builder change = Change.of().put(Sites.TABLE, PREFIX + site, new byte[0]);
+        Change.Builder change = Change.of().put(ClusterRow.TABLE, DRAINING_SITE.key(site), new byte[0]);
         nodes.forEach(node -> DrainingNodes.mark(change, node, since));
         return cluster.tables().commit(change.build());
     }
@@ -58,6 +57,8 @@ public final class DrainingSites {
     /** Ends the drain of a site. Each of its nodes then removes its own mark. */
     public CompletionStage<?> remove(String site) {
         return cluster.tables()
-                .commit(Change.of().delete(Sites.TABLE, PREFIX + site).build());
+                .commit(Change.of()
+                        .delete(ClusterRow.TABLE, DRAINING_SITE.key(site))
+                        .build());
     }
 }

@@ -10,6 +10,7 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
@@ -21,7 +22,6 @@ import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
-import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
@@ -128,7 +128,7 @@ final class FrameDispatcher {
     private void receiveStanza(NodeId node, Frame.RoutedStanza routed, @Nullable Runnable receipt) {
         Stanza stanza = routed.stanza();
         StanzaSource source = new OtherNodeStanzaSource(
-                link, node, sourceOf(stanza), PresenceSenderIdentity.sessionOf(routed.session()), priorityOf(routed));
+                link, node, sourceOf(stanza), new SequenceId(routed.session()).session(), priorityOf(routed));
         Envelope envelope = new Envelope(
                 stanza, source, routed.hops() + 1, routed.session(), routed.number(), routed.mayBeResent(), receipt);
         if (routed.recipient() == RecipientSelectionMode.ADDRESS) {

@@ -1,5 +1,7 @@
 package org.trestle.operations.drain;
 
+import static org.trestle.cluster.api.ClusterRow.INCOMPLETE_RESTART;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,9 +14,9 @@ import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterRow;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.Tables;
 
 /**
@@ -22,7 +24,6 @@ import org.trestle.cluster.api.Tables;
  * work again. Unlike the slot, a row does not expire, so a bad change stops at the first member. Thread-safe.
  */
 final class IncompleteRestarts {
-    private static final String PREFIX = "restart/";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int MAX_FAILURE_CHARS = 1000;
 
@@ -41,7 +42,8 @@ final class IncompleteRestarts {
     }
 
     List<Restart> all() {
-        return cluster.tables().rows(Sites.TABLE, PREFIX).stream()
+        return INCOMPLETE_RESTART
+                .rows(cluster.tables())
                 .map(IncompleteRestarts::decode)
                 .toList();
     }
@@ -49,7 +51,8 @@ final class IncompleteRestarts {
     /** Returns this member's restart, or null if it is complete. */
     @Nullable
     Restart own() {
-        Row row = cluster.tables().get(Sites.TABLE, PREFIX + cluster.self().value());
+        Row row = cluster.tables()
+                .get(ClusterRow.TABLE, INCOMPLETE_RESTART.key(cluster.self().value()));
         return row == null ? null : decode(row);
     }
 
@@ -96,7 +99,7 @@ final class IncompleteRestarts {
         if (earlier != null) {
             services.addAll(earlier.services());
         }
-        change.put(Sites.TABLE, PREFIX + cluster.self().value(), encode(returns, services, ""));
+        change.put(ClusterRow.TABLE, INCOMPLETE_RESTART.key(cluster.self().value()), encode(returns, services, ""));
     }
 
     /** Records why a restart is incomplete, and returns whether that has changed its row. */
@@ -106,8 +109,8 @@ final class IncompleteRestarts {
                 ? CompletableFuture.completedFuture(false)
                 : commit(Change.of()
                         .put(
-                                Sites.TABLE,
-                                PREFIX + restart.node(),
+                                ClusterRow.TABLE,
+                                INCOMPLETE_RESTART.key(restart.node()),
                                 encode(restart.returns(), restart.services(), shortened),
                                 restart.version()));
     }
@@ -115,7 +118,8 @@ final class IncompleteRestarts {
     /** Deletes the rows unless one of them has changed, and returns whether it has done so. */
     CompletionStage<Boolean> delete(List<Restart> restarts) {
         Change.Builder change = Change.of();
-        restarts.forEach(restart -> change.delete(Sites.TABLE, PREFIX + restart.node(), restart.version()));
+        restarts.forEach(
+                restart -> change.delete(ClusterRow.TABLE, INCOMPLETE_RESTART.key(restart.node()), restart.version()));
         return commit(change);
     }
 
@@ -135,7 +139,7 @@ final class IncompleteRestarts {
     }
 
     private static Restart decode(Row row) {
-        String node = row.key().substring(PREFIX.length());
+        String node = INCOMPLETE_RESTART.subjectOf(row);
         try {
             return FORMAT.read(row.value(), in -> {
                 boolean returns = in.readBoolean();

@@ -1,5 +1,7 @@
 package org.trestle.operations.drain;
 
+import static org.trestle.cluster.api.ClusterRow.RESTART_SLOT;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -15,10 +17,10 @@ import org.trestle.base.io.VersionedEncoding;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterRow;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.Tables;
 
@@ -32,7 +34,6 @@ final class RestartSlot {
     static final Duration MAX_HOLD_TIME = Duration.ofMinutes(5);
 
     private static final Logger log = LoggerFactory.getLogger(RestartSlot.class);
-    private static final String KEY = "restart-slot";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
@@ -62,7 +63,7 @@ final class RestartSlot {
     /** Returns the holder, or null if the slot is free. */
     @Nullable
     Holder holder() {
-        Row row = cluster.tables().get(Sites.TABLE, KEY);
+        Row row = cluster.tables().get(ClusterRow.TABLE, RESTART_SLOT.key());
         if (row == null) {
             return null;
         }
@@ -106,8 +107,12 @@ final class RestartSlot {
             out.writeUTF(process);
             out.writeBoolean(returns);
         });
-        Change.Builder change =
-                Change.of().put(Sites.TABLE, KEY, value, expected == null ? Change.ABSENT : expected.version());
+        Change.Builder change = Change.of()
+                .put(
+                        ClusterRow.TABLE,
+                        RESTART_SLOT.key(),
+                        value,
+                        expected == null ? Change.ABSENT : expected.version());
         new IncompleteRestarts(cluster).begin(change, returns, working);
         return commit(change);
     }
@@ -115,12 +120,13 @@ final class RestartSlot {
     /** Releases the slot if it still has this holder, and returns whether it has done so. */
     CompletionStage<Boolean> release(Holder holder, String reason) {
         String name = nameOf(holder);
-        return commit(Change.of().delete(Sites.TABLE, KEY, holder.version())).thenApply(released -> {
-            if (released) {
-                log.info("released the restart slot of {}: {}", name, reason);
-            }
-            return released;
-        });
+        return commit(Change.of().delete(ClusterRow.TABLE, RESTART_SLOT.key(), holder.version()))
+                .thenApply(released -> {
+                    if (released) {
+                        log.info("released the restart slot of {}: {}", name, reason);
+                    }
+                    return released;
+                });
     }
 
     private CompletionStage<Boolean> commit(Change.Builder change) {

@@ -7,6 +7,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.endpoint.duplicate.DuplicateFilterEntry.Kind;
 
 /**
  * Detects duplicate stanzas for one recipient by their senders' sequence numbers. After a node fails, its in-flight
@@ -28,9 +29,7 @@ public final class DuplicateFilter {
     /** The heap that one sender takes besides its numbers: its name, the map entry and the object headers. */
     private static final int SENDER_BYTES = 160;
 
-    // The encoding is a list of entries, each with a text, an int and a long. Release 1.1 knows only the entry with a
-    // sender's name, its highest number and a bitmap of the 64 numbers below. Entries without a name precede it, and
-    // have one of these types as their int. That release keeps and passes on only the last of them, which is END.
+    // These are the ints of the entries of Kind.DETAIL. A sender's details precede its entry, and END is the last one.
     private static final int END = 0;
     private static final int BLOCK = 1;
     private static final int FORGOTTEN_RANGE = 2;
@@ -38,9 +37,6 @@ public final class DuplicateFilter {
 
     /** The long of this entry is the number of the following ones, each with an evicted sender's highest number and hash. */
     private static final int EVICTED = 4;
-
-    /** Starts the name of an entry of {@link #inherited}, which release 1.1 passes on like a sender's. */
-    private static final String INHERITED = "^";
 
     private static final int MAX_INHERITED_SENDERS = 256;
 
@@ -199,25 +195,23 @@ public final class DuplicateFilter {
         StanzaCodec.number(out, entries + 1);
         bySender.forEach((sender, numbers) -> {
             for (int i = 0; i < numbers.blockCount(); i++) {
-                writeEntry(out, "", BLOCK, numbers.block(i));
+                writeDetail(out, BLOCK, numbers.block(i));
             }
-            writeEntry(
-                    out, "", numbers.presumesReceived() ? PRESUMED_RANGE : FORGOTTEN_RANGE, numbers.forgottenRange());
-            writeEntry(out, sender, numbers.highest(), windowOf(numbers));
+            writeDetail(out, numbers.presumesReceived() ? PRESUMED_RANGE : FORGOTTEN_RANGE, numbers.forgottenRange());
+            new DuplicateFilterEntry(Kind.SENDER, sender, numbers.highest(), windowOf(numbers)).write(out);
         });
-        inherited.forEach((sender, highest) -> writeEntry(out, INHERITED + sender, highest, 0));
+        inherited.forEach((sender, highest) -> new DuplicateFilterEntry(Kind.INHERITED, sender, highest, 0).write(out));
         if (evicted.size() > 0) {
-            writeEntry(out, "", EVICTED, evicted.size());
+            writeDetail(out, EVICTED, evicted.size());
             for (int i = 0; i < evicted.size(); i++) {
-                writeEntry(out, "", evicted.highest(i), evicted.hash(i));
+                writeDetail(out, evicted.highest(i), evicted.hash(i));
             }
         }
-        writeEntry(out, "", END, 0);
+        writeDetail(out, END, 0);
     }
 
-    private static void writeEntry(ByteBuf out, String sender, int first, long second) {
-        StanzaCodec.text(out, sender);
-        out.writeInt(first).writeLong(second);
+    private static void writeDetail(ByteBuf out, int first, long second) {
+        new DuplicateFilterEntry(Kind.DETAIL, "", first, second).write(out);
     }
 
     public static DuplicateFilter read(ByteBuf in) {
@@ -226,15 +220,16 @@ public final class DuplicateFilter {
         ReceivedNumbers exact = null;
         long evictedLeft = 0;
         for (long count = StanzaCodec.number(in); count > 0; count--) {
-            String sender = StanzaCodec.text(in);
-            int first = in.readInt();
-            long second = in.readLong();
+            DuplicateFilterEntry entry = DuplicateFilterEntry.read(in, exact != null);
+            String sender = entry.sender();
+            int first = entry.first();
+            long second = entry.second();
             if (evictedLeft > 0) {
                 evictedLeft--;
                 filter.evicted.add(second, first);
-            } else if (exact == null && sender.startsWith(INHERITED)) {
-                filter.inherit(Map.of(sender.substring(INHERITED.length()), first));
-            } else if (!sender.isEmpty() || exact != null) {
+            } else if (entry.kind() == Kind.INHERITED) {
+                filter.inherit(Map.of(sender, first));
+            } else if (entry.kind() == Kind.SENDER) {
                 filter.put(sender, exact == null ? fromWindow(sender, first, second) : exact);
                 exact = null;
             } else if (first == EVICTED) {

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.endpoint.duplicate;
 
+import org.trestle.protocol.connector.SequenceId;
+
 /**
  * Identifies a stanza across a failover, so that the node that takes over a session does not deliver the stanza twice.
  * A routed stanza is identified by its sender's sequence number, and a room stanza by its {@link LogPosition}. Stanzas
@@ -16,11 +18,11 @@ public interface StanzaOrigin {
      * the sender's duplicate filter records which stanzas must not be routed again.
      */
     static String refusalOf(String sequenceId) {
-        return '!' + sequenceId;
+        return new SequenceId(sequenceId).refusals().text();
     }
 
     static boolean isOfRefusal(String sequenceId) {
-        return sequenceId.startsWith("!");
+        return new SequenceId(sequenceId).isOfRefusals();
     }
 
     /**

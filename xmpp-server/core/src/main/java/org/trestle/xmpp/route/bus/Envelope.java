@@ -2,6 +2,7 @@ package org.trestle.xmpp.route.bus;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -73,6 +74,11 @@ public record Envelope(
     @Override
     public String sequenceId() {
         return sequenceNumber == 0 ? "" : session;
+    }
+
+    /** Returns {@link #session} with its markers decoded. */
+    public SequenceId sequence() {
+        return new SequenceId(session);
     }
 
     @Override

@@ -70,11 +70,15 @@ public sealed interface Frame {
      */
     record FlowControl(boolean on, Jid source, String holder) implements Frame {}
 
-    /**
-     * Reports that available or unavailable presence from {@code from} was delivered to the component address
-     * {@code to}. This frame goes to the nodes that have other connections of the same component.
-     */
-    record PresenceSeen(boolean available, PresenceSenderIdentity from, Jid to) implements Frame {}
+    /** Reports available or unavailable presence from {@code from} for the component address {@code to}. */
+    record PresenceSeen(Kind kind, boolean available, PresenceSenderIdentity from, Jid to) implements Frame {
+        public enum Kind {
+            /** A connection has received the presence. Its node informs those with the component's other connections. */
+            DELIVERED,
+            /** The directory does not list the presence. The sender's node informs all nodes. */
+            UNLISTED
+        }
+    }
 
     /**
      * The broadcast presence of a session, which the receiving node delivers to the subscribers that it serves.

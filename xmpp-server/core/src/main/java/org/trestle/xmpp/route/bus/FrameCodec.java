@@ -12,6 +12,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.route.bus.Frame.PresenceSeen.Kind;
 
 /**
  * Encodes and decodes routing frames.
@@ -26,6 +27,8 @@ import org.trestle.protocol.stanza.StanzaCodec;
  */
 @SuppressWarnings("EnumOrdinal") // The ordinals of RecipientSelectionMode are part of the frame format.
 public final class FrameCodec {
+    /** Precedes the session ID of {@link Kind#UNLISTED} presence, which has no frame type of its own. */
+    private static final String UNLISTED_PREFIX = "*";
 
     private static final int HAS_ID = 0x10;
     private static final int HAS_LANG = 0x20;
@@ -105,7 +108,10 @@ public final class FrameCodec {
                 .buffer(128)
                 .writeByte(seen.available() ? FrameType.PRESENCE_AVAILABLE : FrameType.PRESENCE_UNAVAILABLE);
         StanzaCodec.text(out, seen.from().jid().toString());
-        StanzaCodec.text(out, seen.from().session());
+        StanzaCodec.text(
+                out,
+                (seen.kind() == Kind.UNLISTED ? UNLISTED_PREFIX : "")
+                        + seen.from().session());
         StanzaCodec.text(out, seen.to().toString());
         return out;
     }
@@ -180,10 +186,7 @@ public final class FrameCodec {
                 case FrameType.PAUSE, FrameType.RESUME ->
                     new Frame.FlowControl(kind == FrameType.RESUME, Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in));
                 case FrameType.PRESENCE_AVAILABLE, FrameType.PRESENCE_UNAVAILABLE ->
-                    new Frame.PresenceSeen(
-                            kind == FrameType.PRESENCE_AVAILABLE,
-                            new PresenceSenderIdentity(Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in)),
-                            Jid.of(StanzaCodec.text(in)));
+                    presenceSeen(kind == FrameType.PRESENCE_AVAILABLE, in);
                 case FrameType.BROADCAST -> broadcast(in);
                 case FrameType.BROADCAST_REQUEST -> new Frame.BroadcastRequest(StanzaCodec.text(in));
                 default -> throw new IllegalArgumentException("unknown frame type " + kind);
@@ -191,6 +194,15 @@ public final class FrameCodec {
         } catch (IndexOutOfBoundsException truncated) {
             throw new IllegalArgumentException("the frame is truncated", truncated);
         }
+    }
+
+    private static Frame presenceSeen(boolean isAvailable, ByteBuf in) {
+        Jid from = Jid.of(StanzaCodec.text(in));
+        String marked = StanzaCodec.text(in);
+        Kind kind = marked.startsWith(UNLISTED_PREFIX) ? Kind.UNLISTED : Kind.DELIVERED;
+        String session = kind == Kind.UNLISTED ? marked.substring(UNLISTED_PREFIX.length()) : marked;
+        return new Frame.PresenceSeen(
+                kind, isAvailable, new PresenceSenderIdentity(from, session), Jid.of(StanzaCodec.text(in)));
     }
 
     private static Frame.Broadcast broadcast(ByteBuf in) {

@@ -10,7 +10,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
-import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
@@ -68,8 +67,7 @@ final class ComponentTransfers {
     /** Distinguishes the IDs of this process's transfers from those of earlier processes on this node. */
     private final int processId = ThreadLocalRandom.current().nextInt();
 
-    private final String sequenceSuffix =
-            PresenceSenderIdentity.QUEUE_SEPARATOR + Integer.toUnsignedString(processId, Character.MAX_RADIX);
+    private final String queueName = Integer.toUnsignedString(processId, Character.MAX_RADIX);
     private final AtomicInteger lastTransferNumber = new AtomicInteger();
     private final AtomicInteger lastStanzaNumber = new AtomicInteger();
 
@@ -97,7 +95,11 @@ final class ComponentTransfers {
         }
         int number = lastStanzaNumber.updateAndGet(last -> last == -1 ? 1 : last + 1);
         return new Envelope(
-                envelope.stanza(), envelope.source(), envelope.hops(), envelope.session() + sequenceSuffix, number);
+                envelope.stanza(),
+                envelope.source(),
+                envelope.hops(),
+                envelope.sequence().inQueue(queueName).text(),
+                number);
     }
 
     /** @param onReceipt runs on any thread after {@link Transfer#reportNextReceipt} */

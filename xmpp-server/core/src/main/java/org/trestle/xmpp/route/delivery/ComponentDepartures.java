@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -18,8 +19,6 @@ import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
  * component changes its connection, because the previous one may have failed unnoticed. Thread-safe.
  */
 final class ComponentDepartures {
-    private static final String SEQUENCE_PREFIX = PresenceSenderIdentity.QUEUE_SEPARATOR + "ended/";
-
     /** Beyond this limit, the senders with the oldest departures are forgotten. */
     private static final long MAX_BYTES = 8 << 20;
 
@@ -63,11 +62,8 @@ final class ComponentDepartures {
      */
     static Envelope of(Jid from, Jid to, long logIndex) {
         Presence unavailable = Presence.of(Presence.Type.UNAVAILABLE, from, to);
-        return new Envelope(unavailable, null, 0, SEQUENCE_PREFIX + from + '/' + to, (int) logIndex);
-    }
-
-    static boolean isDeparture(Envelope envelope) {
-        return envelope.session().startsWith(SEQUENCE_PREFIX);
+        return new Envelope(
+                unavailable, null, 0, SequenceId.ofDepartures(from, to).text(), (int) logIndex);
     }
 
     /** @param hasSessionEnded false if the session sends its unavailable presence itself */

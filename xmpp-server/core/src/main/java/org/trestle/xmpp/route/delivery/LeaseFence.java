@@ -20,7 +20,6 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.route.bus.Envelope;
-import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 
@@ -73,15 +72,13 @@ public final class LeaseFence implements AutoCloseable {
         if (bySession.isEmpty()) {
             return false;
         }
-        int suffix = envelope.session().indexOf(PresenceSenderIdentity.QUEUE_SEPARATOR);
-        Replaced sender = bySession.get(
-                suffix < 0 ? envelope.session() : envelope.session().substring(0, suffix));
+        Replaced sender = bySession.get(envelope.sequence().sender());
         if (sender == null || isDelayedChat(envelope)) {
             return false;
         }
         // The server withdraws the session's presence under that session's ID. The presence tracker knows when that is
         // obsolete.
-        if ((suffix >= 0 || envelope.sequenceNumber() == 0)
+        if ((envelope.sequence().isInQueue() || envelope.sequenceNumber() == 0)
                 && envelope.stanza() instanceof Presence presence
                 && presence.type() == Presence.Type.UNAVAILABLE) {
             return false;

@@ -38,6 +38,7 @@ import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.Frame.PresenceSeen.Kind;
 import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
@@ -179,7 +180,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     /** The envelope names the session even if the presence has been rerouted, and no longer has a source. */
     private PresenceSenderIdentity senderOf(Jid from, Envelope envelope) {
         return new PresenceSenderIdentity(
-                from, domains.test(from.domain()) ? PresenceSenderIdentity.sessionOf(envelope.session()) : "");
+                from, domains.test(from.domain()) ? envelope.sequence().session() : "");
     }
 
     /** A session tracks a bridge's presence by instance, so that a handover can tell which of it the successor has not renewed. */
@@ -260,7 +261,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public boolean admitsForComponent(Envelope envelope) {
         Jid from = envelope.stanza().from();
         if (from == null
-                || ComponentDepartures.isDeparture(envelope)
+                || envelope.sequence().isOfDepartures()
                 || !(envelope.stanza() instanceof Presence presence && isAvailability(presence))) {
             return true;
         }
@@ -323,7 +324,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     /** Returns whether the sender is a user of another server. The domain of a component that has just been removed looks remote too. */
     private boolean isFromRemoteUser(Jid from, Envelope envelope) {
         boolean isFromComponent = envelope.priority() != Priority.ANONYMOUS
-                && (envelope.source() instanceof Endpoint || isComponent(envelope.session()));
+                && (envelope.source() instanceof Endpoint || envelope.sequence().isOfComponent());
         return !isFromComponent && isRemote.test(from.domain());
     }
 
@@ -338,7 +339,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (from == null) {
             return true;
         }
-        if (ComponentDepartures.isDeparture(envelope)) {
+        if (envelope.sequence().isOfDepartures()) {
             return departures.onDeparture(from, to, endpoint.id());
         }
         PresenceSenderIdentity sender = senderOf(from, envelope, endpoint);
@@ -369,7 +370,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (!(envelope.stanza() instanceof Presence presence && isAvailability(presence))) {
             return false;
         }
-        if (ComponentDepartures.isDeparture(envelope)) {
+        if (envelope.sequence().isOfDepartures()) {
             Jid departed = Objects.requireNonNull(presence.from());
             return isAvailableAgain(departed, watcher(endpoint, envelope.recipient()))
                     || unlisted.contains(departed, envelope.recipient());
@@ -432,7 +433,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     void correctForComponent(Presence routed, Envelope envelope) {
         if (isAvailability(routed)
                 && routed.from() instanceof FullJid from
-                && envelope.session().indexOf(PresenceSenderIdentity.QUEUE_SEPARATOR) > 0) {
+                && envelope.sequence().isInQueue()) {
             lateBroadcasts.onSentToComponent(
                     from,
                     envelope.recipient(),
@@ -581,7 +582,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (isComponent(endpoint.audience())) {
             for (ComponentConnectionEntry attachment : directory.attachments(to.domain())) {
                 if (!attachment.node().equals(self.get())) {
-                    link.seen(attachment.node(), new Frame.PresenceSeen(available, from, to));
+                    link.seen(attachment.node(), new Frame.PresenceSeen(Kind.DELIVERED, available, from, to));
                 }
             }
         }
@@ -595,7 +596,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     public void seen(Frame.PresenceSeen seen) {
         DeliveredPresenceIndex.Watcher watcher =
                 new DeliveredPresenceIndex.Watcher(audience(seen.to().domain()), seen.to());
-        if (UnlistedPresence.handles(seen)) {
+        if (seen.kind() == Kind.UNLISTED) {
             unlisted.apply(seen);
         } else if (!seen.available()) {
             ledger.remove(seen.from(), watcher);
@@ -677,7 +678,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             Endpoint here = other.node().equals(self.get()) ? endpoints.get(other.connection()) : null;
             if (here != null) {
                 here.onLoop(() -> ledger.forEach(
-                        audience, (from, to) -> link.seen(attachment.node(), new Frame.PresenceSeen(true, from, to))));
+                        audience,
+                        (from, to) ->
+                                link.seen(attachment.node(), new Frame.PresenceSeen(Kind.DELIVERED, true, from, to))));
                 return;
             }
         }

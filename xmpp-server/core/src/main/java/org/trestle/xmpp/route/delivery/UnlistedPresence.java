@@ -15,6 +15,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.Frame.PresenceSeen.Kind;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
@@ -24,9 +25,6 @@ import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
  * sender's node copies it to all nodes, so that a recipient learns of its end on any later connection. Thread-safe.
  */
 final class UnlistedPresence {
-    /** Precedes the session ID in the frames of this class. */
-    private static final String MARKER = "*";
-
     private final Cluster cluster;
     private final JidPriorityClassifier priorities;
     private final RoutingFrameSender link;
@@ -48,10 +46,6 @@ final class UnlistedPresence {
         this.departures = departures;
     }
 
-    static boolean handles(Frame.PresenceSeen frame) {
-        return frame.from().session().startsWith(MARKER);
-    }
-
     /** Records the presence of a sender on this node. Returns false if there is no room for it. */
     boolean onSent(Jid from, Jid to, boolean isAvailable) {
         if (isAvailable == contains(from, to) || cluster.level() < Cluster.LEVEL_READ_CONDITIONS) {
@@ -66,13 +60,14 @@ final class UnlistedPresence {
     }
 
     private Frame.PresenceSeen frame(boolean isAvailable, Jid from, Jid to) {
-        return new Frame.PresenceSeen(isAvailable, new PresenceSenderIdentity(from, MARKER + sessionOf(from)), to);
+        return new Frame.PresenceSeen(
+                Kind.UNLISTED, isAvailable, new PresenceSenderIdentity(from, sessionOf(from)), to);
     }
 
     /** Returns false if there is no room for the presence. */
     boolean apply(Frame.PresenceSeen change) {
         Jid from = change.from().jid();
-        String session = change.from().session().substring(MARKER.length());
+        String session = change.from().session();
         boolean hasEnded = !session.equals(sessionOf(from));
         if (change.available() && !hasEnded) {
             departures.remove(from, change.to());

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.Priority;
+import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -23,6 +24,7 @@ import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.route.bus.Frame.PresenceSeen.Kind;
 
 final class FrameTest {
     private static final Jid TO = Jid.of("bob@trestle.test/büro");
@@ -93,12 +95,41 @@ final class FrameTest {
     }
 
     @Test
+    void unlistedPresenceKeepsItsReleasedEncoding() {
+        ByteBuf released = Unpooled.buffer().writeByte(FrameType.PRESENCE_AVAILABLE);
+        StanzaCodec.text(released, FROM.toString());
+        StanzaCodec.text(released, "*s");
+        StanzaCodec.text(released, TO.toString());
+        Frame.PresenceSeen frame =
+                new Frame.PresenceSeen(Kind.UNLISTED, true, new PresenceSenderIdentity(FROM, "s"), TO);
+        ByteBuf encoded = FrameCodec.encode(ByteBufAllocator.DEFAULT, frame);
+        assertEquals(released, encoded);
+        assertEquals(frame, FrameCodec.decode(released));
+        encoded.release();
+    }
+
+    @Test
+    void sequenceIdsKeepTheirReleasedText() {
+        SequenceId queued = new SequenceId("s").inQueue("q");
+        assertEquals("s#q", queued.text());
+        assertEquals("s", queued.session());
+        assertEquals("!s#q", queued.refusals().text());
+        assertEquals("@bridge/link", new SequenceId("@bridge/link#q").sender());
+        assertEquals("", new SequenceId("@bridge/link#q").session());
+        assertEquals(
+                "#ended/" + FROM + "/" + TO, SequenceId.ofDepartures(FROM, TO).text());
+    }
+
+    @Test
     void otherFramesSurviveARoundTrip() {
         ByteBuf flow = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.FlowControl(true, TO, "h"));
         ByteBuf seen = FrameCodec.encode(
-                ByteBufAllocator.DEFAULT, new Frame.PresenceSeen(false, new PresenceSenderIdentity(TO, "s"), FROM));
+                ByteBufAllocator.DEFAULT,
+                new Frame.PresenceSeen(Kind.DELIVERED, false, new PresenceSenderIdentity(TO, "s"), FROM));
         assertEquals(new Frame.FlowControl(true, TO, "h"), FrameCodec.decode(flow));
-        assertEquals(new Frame.PresenceSeen(false, new PresenceSenderIdentity(TO, "s"), FROM), FrameCodec.decode(seen));
+        assertEquals(
+                new Frame.PresenceSeen(Kind.DELIVERED, false, new PresenceSenderIdentity(TO, "s"), FROM),
+                FrameCodec.decode(seen));
         flow.release();
         seen.release();
     }
