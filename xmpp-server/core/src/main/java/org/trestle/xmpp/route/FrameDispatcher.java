@@ -27,7 +27,7 @@ import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentRouter;
-import org.trestle.xmpp.route.delivery.PresenceTracker;
+import org.trestle.xmpp.route.delivery.ComponentPresenceTracker;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.route.presence.PresenceBroadcaster;
@@ -45,7 +45,7 @@ final class FrameDispatcher {
     private final Consumer<Envelope> router;
     private final StanzaDispatcher delivery;
     private final ComponentRouter components;
-    private final PresenceTracker presenceTracker;
+    private final ComponentPresenceTracker presenceTracker;
     private final PresenceBroadcaster broadcaster;
 
     private final BiConsumer<NodeId, ByteBuf> replication;
@@ -57,7 +57,7 @@ final class FrameDispatcher {
             Consumer<Envelope> router,
             StanzaDispatcher delivery,
             ComponentRouter components,
-            PresenceTracker presenceTracker,
+            ComponentPresenceTracker presenceTracker,
             PresenceBroadcaster broadcaster,
             BiConsumer<NodeId, ByteBuf> replication,
             RouteMeters meters) {

@@ -7,13 +7,13 @@ import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.component.ComponentRouter;
-import org.trestle.xmpp.route.delivery.PresenceTracker;
+import org.trestle.xmpp.route.delivery.SenderEndListener;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.session.UserSession;
 
 /** Connects the {@link BridgeHandover} to the parts of the router. */
 record HandoverRouting(
-        RouteHooks hooks, StanzaDispatcher delivery, ComponentRouter components, PresenceTracker presence)
+        RouteHooks hooks, StanzaDispatcher delivery, ComponentRouter components, SenderEndListener presence)
         implements BridgeHandover.Routing {
     @Override
     public boolean sendFirst(ComponentConnectionEntry connection, Stanza stanza, @Nullable UserSession sender) {

@@ -135,7 +135,8 @@ public final class Router implements StanzaRouter {
                 subscriptions,
                 domain -> !isLocalDomain(domain),
                 address -> domainClassifier.of(address.domain()) == DomainKind.COMPONENT,
-                probe -> dispatch(probe, null));
+                probe -> dispatch(probe, null),
+                this::sendUnavailable);
         broadcaster = new PresenceBroadcaster(
                 dependencies,
                 link,
@@ -144,7 +145,7 @@ public final class Router implements StanzaRouter {
                 presenceTracker,
                 meters,
                 probe -> dispatch(probe, null));
-        presenceTracker.setBroadcasts(broadcaster);
+        presenceTracker.sessions().setBroadcasts(broadcaster);
 
         FailoverBuffer failoverBuffer =
                 new FailoverBuffer(dependencies, this::realAddressesOf, new FailoverBuffer.Listener() {
@@ -189,9 +190,8 @@ public final class Router implements StanzaRouter {
                 meters,
                 this::dispatch);
         carbons = new CarbonRouting(directory, hooks, delivery);
-        presenceTracker.setUnavailableSender(this::sendUnavailable);
         components = new ComponentRouter(dependencies, link, delivery, requests, bounces, meters);
-        dependencies.handover().setRouting(new HandoverRouting(hooks, delivery, components, presenceTracker));
+        dependencies.handover().setRouting(new HandoverRouting(hooks, delivery, components, presenceTracker.ends()));
         abandoned = failoverBuffer.abandoned();
         returnedStanzas = new ReturnedStanzaHandler(
                 directory,
@@ -206,7 +206,7 @@ public final class Router implements StanzaRouter {
                 components::isOwn);
         failover = new FailoverRouter(
                 failoverBuffer,
-                presenceTracker,
+                presenceTracker.sessions(),
                 requests,
                 link,
                 undelivered,
@@ -225,10 +225,12 @@ public final class Router implements StanzaRouter {
                 failoverBuffer,
                 services,
                 hooks);
-        subscription = directory.listen(presenceTracker);
-        leaseSubscription =
-                dependencies.delivery().leases().onEnded((address, session) -> presenceTracker.onLeaseEnded(address));
-        servingSubscription = dependencies.cluster().onServing(presenceTracker::onServingChanged);
+        subscription = directory.listen(presenceTracker.ends());
+        leaseSubscription = dependencies
+                .delivery()
+                .leases()
+                .onEnded((address, session) -> presenceTracker.ends().onLeaseEnded(address));
+        servingSubscription = dependencies.cluster().onServing(presenceTracker.ends()::onServingChanged);
         bufferSubscription = directory.listen(failoverBuffer);
         bus = dependencies.cluster().bus();
         bus.onReturned(this::handleReturned);
@@ -250,7 +252,8 @@ public final class Router implements StanzaRouter {
     private void sendUnavailable(@Nullable Endpoint session, Envelope unavailable) {
         if (hooks.applyFilters(unavailable.stanza(), null) != null) {
             if (session != null) {
-                presenceTracker.discard(unavailable, session);
+                session.onLoop(
+                        () -> presenceTracker.onUnavailable((Presence) unavailable.stanza(), unavailable, session));
             }
             return;
         }
@@ -303,7 +306,7 @@ public final class Router implements StanzaRouter {
                         envelope -> dispatch(envelope, null),
                         delivery,
                         components,
-                        presenceTracker,
+                        presenceTracker.components(),
                         broadcaster,
                         replication,
                         meters)
@@ -312,8 +315,8 @@ public final class Router implements StanzaRouter {
 
     /** Forgets what the router knows about a removed endpoint. Runs on that endpoint's event loop. */
     public void onEndpointRemoved(Endpoint endpoint) {
-        presenceTracker.onEndpointRemoved(endpoint);
         if (endpoint instanceof ClientSession session) {
+            presenceTracker.sessions().onRemoved(session);
             broadcaster.unwatch(session);
         }
     }
@@ -522,7 +525,7 @@ public final class Router implements StanzaRouter {
         switch (kind) {
             case ACCOUNTS -> routeToLocalDomain(to, envelope, excludedEndpoint);
             case COMPONENT -> {
-                if (presenceTracker.admitsForComponent(envelope)) {
+                if (presenceTracker.components().admits(envelope)) {
                     components.route(to.domain(), envelope);
                 } else {
                     bounces.bounce(envelope, PresenceTracker.TOO_MANY_SENDERS);

@@ -57,6 +57,11 @@ public record Presence(
         return occupant != null && occupant.child("status", MUC_USER) != null;
     }
 
+    /** Returns whether this is available or unavailable presence. */
+    public boolean isAvailability() {
+        return type == Type.AVAILABLE || type == Type.UNAVAILABLE;
+    }
+
     @Override
     public String name() {
         return "presence";

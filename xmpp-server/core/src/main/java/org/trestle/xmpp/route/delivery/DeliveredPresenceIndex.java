@@ -14,7 +14,9 @@ import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
+import org.trestle.xmpp.session.ClientSession;
 
 /**
  * Records which senders' available presence was delivered to which recipients on this node, indexed in both directions.
@@ -29,7 +31,19 @@ final class DeliveredPresenceIndex {
      *     {@link org.trestle.xmpp.endpoint.Endpoint#audience}
      * @param to the address to which the presence was sent
      */
-    record Watcher(String audience, Jid to) {}
+    record Watcher(String audience, Jid to) {
+        static Watcher of(ClientSession session) {
+            return new Watcher(session.audience(), session.address());
+        }
+
+        static Watcher ofComponent(Jid to) {
+            return new Watcher(Endpoint.COMPONENT_AUDIENCE + to.domain(), to);
+        }
+
+        boolean isComponent() {
+            return audience.startsWith(Endpoint.COMPONENT_AUDIENCE);
+        }
+    }
 
     private record ReceivedPresence(PresenceSenderIdentity from, Jid to) {
         /**

@@ -26,7 +26,7 @@ import org.trestle.xmpp.session.PresenceSender;
 /** Routes the stanzas of sessions that end, fail over or move between nodes. */
 public final class FailoverRouter implements FailoverRouting {
     private final FailoverBuffer failoverBuffer;
-    private final PresenceTracker presenceTracker;
+    private final SessionPresenceTracker presenceTracker;
     private final OpenRequestTracker requests;
     private final RoutingFrameSender link;
     private final UndeliveredStanzaPolicy undelivered;
@@ -38,7 +38,7 @@ public final class FailoverRouter implements FailoverRouting {
     /** @param forComponents like {@link #awaitForwarded}, for the stanzas that wait for a component */
     public FailoverRouter(
             FailoverBuffer failoverBuffer,
-            PresenceTracker presenceTracker,
+            SessionPresenceTracker presenceTracker,
             OpenRequestTracker requests,
             RoutingFrameSender link,
             UndeliveredStanzaPolicy undelivered,

@@ -6,13 +6,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.session.PresenceRules;
 
 /**
@@ -29,19 +30,38 @@ final class LateBroadcastProber {
     /** @param origin the node that has routed a local session's broadcast; null for that of a remote user */
     private record Doubt(@Nullable NodeId origin, long dueTick) {}
 
-    private final ClusterSessionDirectory directory;
+    private final PresenceSenders senders;
     private final PresenceRules subscriptions;
     private final Consumer<Envelope> router;
     private final Map<Subscription, Doubt> doubts = new ConcurrentHashMap<>();
     private final AtomicLong ticks = new AtomicLong();
 
-    LateBroadcastProber(ClusterSessionDirectory directory, PresenceRules subscriptions, Consumer<Envelope> router) {
-        this.directory = directory;
+    LateBroadcastProber(PresenceSenders senders, PresenceRules subscriptions, Consumer<Envelope> router) {
+        this.senders = senders;
         this.subscriptions = subscriptions;
         this.router = router;
     }
 
-    void onSentToComponent(FullJid from, Jid to, NodeId origin) {
+    /** Asks for the presence of the session that has an address now, because an older one may have replaced it. */
+    void onPredecessorEnded(Jid address, Jid recipient) {
+        if (senders.binding(address) != null
+                && address.bare() instanceof BareJid account
+                && (account.equals(recipient.bare()) || subscriptions.isSubscriber(account, recipient))) {
+            router.accept(new Envelope(Presence.of(Presence.Type.PROBE, recipient, address), null, 0));
+        }
+    }
+
+    /** The component's queue has numbered the presence unless the sender had directed it. */
+    void onSentToComponent(Presence presence, Envelope envelope) {
+        if (!(presence.isAvailability()
+                && presence.from() instanceof FullJid from
+                && envelope.sequence().isInQueue())) {
+            return;
+        }
+        Jid to = envelope.recipient();
+        NodeId origin = envelope.source() instanceof OtherNodeStanzaSource other
+                ? other.node()
+                : senders.node().cluster().self();
         if (!isElsewhere(from, origin)) {
             doubts.remove(new Subscription(from, to));
         } else if (to.resource() == null && subscriptions.isSubscriber(from.bareJid(), to)) {
@@ -49,14 +69,17 @@ final class LateBroadcastProber {
         }
     }
 
-    void onResentFromRemote(FullJid from, BareJid to) {
-        if (subscriptions.isSubscribedTo(to, from.bareJid())) {
+    void onResentFromRemote(FullJid from, Envelope late) {
+        if (senders.isRemote().test(from.domain())
+                && late.recipient() instanceof BareJid to
+                && !(late.source() instanceof Endpoint stream && !stream.isClosed())
+                && subscriptions.isSubscribedTo(to, from.bareJid())) {
             doubts.put(new Subscription(from.bareJid(), to), new Doubt(null, ticks.get() + DELAY_TICKS));
         }
     }
 
     private boolean isElsewhere(FullJid session, NodeId node) {
-        Binding binding = directory.binding(session.bareJid().toString(), session.resource());
+        Binding binding = senders.binding(session);
         return binding != null && !binding.node().equals(node);
     }
 

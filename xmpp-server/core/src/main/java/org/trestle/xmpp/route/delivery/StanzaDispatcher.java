@@ -131,7 +131,7 @@ public final class StanzaDispatcher {
                 && late.stanza() instanceof Presence presence
                 && (presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)
                 && presence.from() instanceof FullJid from) {
-            presenceTracker.correctIfRemote(from, late);
+            presenceTracker.refresher().onResentFromRemote(from, late);
             Binding sender = directory.binding(from.bareJid().toString(), from.resource());
             if (sender != null && !sender.waiting() && !isLocal(sender.node())) {
                 reroute.reroute(new Envelope(Presence.of(Presence.Type.PROBE, presence.to(), from), null, 0), "");
@@ -318,13 +318,8 @@ public final class StanzaDispatcher {
         switch (delivery) {
             case ACCEPTED -> {
                 meters.count(RouteOutcome.DELIVERED);
-                if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
-                    presenceTracker.onAvailable(presence, envelope, endpoint);
-                }
-                if (presence != null && endpoint instanceof ClientSession session) {
-                    presenceTracker.onDelivered(presence, envelope, session);
-                } else if (presence != null) {
-                    presenceTracker.correctForComponent(presence, envelope);
+                if (presence != null) {
+                    presenceTracker.onDelivered(presence, envelope, endpoint);
                 }
             }
             case REFUSED -> refuse(endpoint, envelope);

@@ -5,13 +5,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Frame;
@@ -25,6 +23,7 @@ import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
  * sender's node copies it to all nodes, so that a recipient learns of its end on any later connection. Thread-safe.
  */
 final class UnlistedPresence {
+    private final PresenceSenders senders;
     private final Cluster cluster;
     private final JidPriorityClassifier priorities;
     private final RoutingFrameSender link;
@@ -35,12 +34,13 @@ final class UnlistedPresence {
     private final Set<NodeId> synchronizedNodes = ConcurrentHashMap.newKeySet();
 
     UnlistedPresence(
-            RouterDependencies dependencies,
+            PresenceSenders senders,
             RoutingFrameSender link,
             DeliveredPresenceIndex available,
             ComponentDepartures departures) {
-        this.cluster = dependencies.cluster();
-        this.priorities = dependencies.priorities();
+        this.senders = senders;
+        this.cluster = senders.node().cluster();
+        this.priorities = senders.node().priorities();
         this.link = link;
         this.available = available;
         this.departures = departures;
@@ -86,14 +86,8 @@ final class UnlistedPresence {
     }
 
     private String sessionOf(Jid address) {
-        Binding binding = binding(address);
+        Binding binding = senders.binding(address);
         return binding == null ? "" : binding.session();
-    }
-
-    private @Nullable Binding binding(Jid address) {
-        return address instanceof FullJid full
-                ? cluster.directory().binding(full.bareJid().toString(), full.resource())
-                : null;
     }
 
     boolean contains(Jid from, Jid to) {
@@ -144,7 +138,7 @@ final class UnlistedPresence {
     }
 
     private boolean isActiveHere(Jid sender) {
-        Binding session = binding(sender);
+        Binding session = senders.binding(sender);
         if (session != null) {
             return session.node().equals(cluster.self());
         }
@@ -152,9 +146,9 @@ final class UnlistedPresence {
         return active != null && active.node().equals(cluster.self());
     }
 
-    private void forEach(Predicate<Jid> senders, BiConsumer<PresenceSenderIdentity, Jid> action) {
+    private void forEach(Predicate<Jid> matches, BiConsumer<PresenceSenderIdentity, Jid> action) {
         for (PresenceSenderIdentity from : available.senders()) {
-            if (senders.test(from.jid())) {
+            if (matches.test(from.jid())) {
                 available.watchersOf(from).forEach(each -> action.accept(from, each.to()));
             }
         }

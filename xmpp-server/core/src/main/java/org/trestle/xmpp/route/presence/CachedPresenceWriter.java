@@ -20,7 +20,7 @@ import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
-import org.trestle.xmpp.route.delivery.PresenceTracker;
+import org.trestle.xmpp.route.delivery.SessionPresenceTracker;
 import org.trestle.xmpp.route.presence.PresenceChange.Kind;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.ContactChange;
@@ -37,7 +37,7 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
     private final PresenceRules subscriptions;
     private final PresenceAudience audience;
     private final BiPredicate<Jid, Jid> blocks;
-    private final PresenceTracker tracker;
+    private final SessionPresenceTracker tracker;
     private final RouteMeters meters;
     private final Consumer<Envelope> router;
 
@@ -50,7 +50,7 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
             PresenceCacheRepairer repairer,
             PresenceAudience audience,
             BiPredicate<Jid, Jid> blocks,
-            PresenceTracker tracker,
+            SessionPresenceTracker tracker,
             RouteMeters meters,
             Consumer<Envelope> router) {
         this.cluster = cluster;

@@ -24,6 +24,7 @@ import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
+import org.trestle.xmpp.route.delivery.SessionPresenceTracker;
 import org.trestle.xmpp.route.presence.PresenceChange.Kind;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.ContactChange;
@@ -40,7 +41,10 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * moves here gets the changes of the time before its move again.
  */
 public final class PresenceBroadcaster
-        implements PresenceBroadcasts, PresenceTracker.Broadcasts, ClusterSessionDirectory.Listener, AutoCloseable {
+        implements PresenceBroadcasts,
+                SessionPresenceTracker.Broadcasts,
+                ClusterSessionDirectory.Listener,
+                AutoCloseable {
     /** A node may have stopped to deliver and replicate presence this long before its sessions are suspended or moved. */
     private static final int REPLAY_TICKS = 30;
 
@@ -105,7 +109,16 @@ public final class PresenceBroadcaster
         this.watchers = new PresenceFanOut(cache, dependencies.delivery().fromLog());
         this.repairer = new PresenceCacheRepairer(cluster, cache, sender, (jid, session) -> end(jid, session, false));
         this.writer = new CachedPresenceWriter(
-                cluster, cache, this::sequence, watchers, repairer, audience, blocks, tracker, meters, router);
+                cluster,
+                cache,
+                this::sequence,
+                watchers,
+                repairer,
+                audience,
+                blocks,
+                tracker.sessions(),
+                meters,
+                router);
         this.remote = new RemotePresenceRepeater(dependencies, cache, watchers, audience, blocks, router);
         this.newSubscribers = new NewSubscriberTracker(dependencies.endpoints(), dependencies.timers());
         this.earlierChanges = new EarlierChangesQuery(cluster, dependencies.timers(), this::recentChanges);
@@ -114,7 +127,7 @@ public final class PresenceBroadcaster
 
     @Override
     public boolean isComponent(Jid address) {
-        return tracker.isComponentAddress(address);
+        return tracker.components().isComponentAddress(address);
     }
 
     @Override
