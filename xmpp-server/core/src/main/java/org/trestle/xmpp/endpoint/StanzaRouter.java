@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -61,6 +62,14 @@ public interface StanzaRouter {
      * false if the message cannot be buffered. Thread-safe.
      */
     boolean routeWhenServing(Message message, StanzaOrigin origin);
+
+    /**
+     * Brings a recipient up to date with the presence of a session or an account, by a probe in the recipient's name (RFC 6121 4.3). The
+     * publisher checks the authorization, and answers in order with its other presence, so a needless call only repeats a stanza.
+     */
+    default void refreshPresence(Jid publisher, Jid recipient) {
+        route(Presence.of(Presence.Type.PROBE, recipient, publisher), null);
+    }
 
     /** Sends the subscribers on another server the presence of this node's sessions again, and the recent departures. Thread-safe. */
     default void repeatPresenceTo(String remoteDomain) {}

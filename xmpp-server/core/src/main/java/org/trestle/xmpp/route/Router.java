@@ -135,16 +135,10 @@ public final class Router implements StanzaRouter {
                 subscriptions,
                 domain -> !isLocalDomain(domain),
                 address -> domainClassifier.of(address.domain()) == DomainKind.COMPONENT,
-                probe -> dispatch(probe, null),
+                this,
                 this::sendUnavailable);
         broadcaster = new PresenceBroadcaster(
-                dependencies,
-                link,
-                subscriptions,
-                hooks::blocks,
-                presenceTracker,
-                meters,
-                probe -> dispatch(probe, null));
+                dependencies, link, subscriptions, hooks::blocks, presenceTracker, meters, this);
         presenceTracker.sessions().setBroadcasts(broadcaster);
 
         FailoverBuffer failoverBuffer =

@@ -320,7 +320,7 @@ public final class SessionPresence {
                 FullJid resource = jid.bareJid().withResource(binding.resource());
                 session.context().router().route(sent.withTo(resource), session);
                 if (probes) {
-                    session.context().router().route(Presence.of(Presence.Type.PROBE, jid, resource), null);
+                    session.context().router().refreshPresence(resource, jid);
                 }
             }
         }

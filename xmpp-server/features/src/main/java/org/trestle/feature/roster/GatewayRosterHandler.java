@@ -9,7 +9,6 @@ import org.trestle.auth.callbridge.GatewayPrivilege;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
-import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.stanza.StanzaErrorException;
@@ -141,8 +140,6 @@ final class GatewayRosterHandler {
     private void sendPresence(BareJid user, Jid subscriber, Executor loop) {
         DeliveryPaths paths = router.paths();
         paths.awaitLogDeliveries(paths.appliedIndex(), List.of(user))
-                .whenCompleteAsync(
-                        (applied, failure) -> router.route(Presence.of(Presence.Type.PROBE, subscriber, user), null),
-                        loop);
+                .whenCompleteAsync((applied, failure) -> router.refreshPresence(user, subscriber), loop);
     }
 }

@@ -407,7 +407,7 @@ final class RosterNotifier {
     private void probeSessions(BareJid account, Jid contact) {
         for (Binding binding : directory.bindings(account.toString())) {
             if (SessionAvailabilityCodec.isAvailable(binding)) {
-                router.route(Presence.of(Presence.Type.PROBE, contact, account.withResource(binding.resource())), null);
+                router.refreshPresence(account.withResource(binding.resource()), contact);
             }
         }
     }

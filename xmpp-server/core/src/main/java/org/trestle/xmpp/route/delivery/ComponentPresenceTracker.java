@@ -31,7 +31,7 @@ public final class ComponentPresenceTracker {
     private final ComponentDepartures departures;
     private final ComponentDepartureAnnouncer announcer;
     private final UnlistedPresence unlisted;
-    private final LateBroadcastProber refresher;
+    private final PresenceRefreshScheduler refresher;
 
     ComponentPresenceTracker(
             DeliveredPresenceIndex index,
@@ -41,7 +41,7 @@ public final class ComponentPresenceTracker {
             ComponentDepartures departures,
             ComponentDepartureAnnouncer announcer,
             UnlistedPresence unlisted,
-            LateBroadcastProber refresher) {
+            PresenceRefreshScheduler refresher) {
         this.cluster = senders.node().cluster();
         this.index = index;
         this.senders = senders;

@@ -11,6 +11,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
@@ -33,7 +34,7 @@ public final class PresenceTracker {
     private final DeliveredPresenceIndex index;
     private final PresenceSenders senders;
     private final PresenceRecorder recorder;
-    private final LateBroadcastProber refresher;
+    private final PresenceRefreshScheduler refresher;
     private final ComponentDepartures departures = new ComponentDepartures();
     private final ComponentDepartureAnnouncer announcer;
     private final UnlistedPresence unlisted;
@@ -41,10 +42,7 @@ public final class PresenceTracker {
     private final ComponentPresenceTracker components;
     private final SenderEndListener ends;
 
-    /**
-     * @param router routes a probe
-     * @param unavailableSender delivers a presence to a session, or routes it to a component if the session is null
-     */
+    /** @param unavailableSender delivers a presence to a session, or routes it to a component if the session is null */
     public PresenceTracker(
             RouterDependencies node,
             RoutingFrameSender link,
@@ -52,7 +50,7 @@ public final class PresenceTracker {
             PresenceRules subscriptions,
             Predicate<String> isRemote,
             Predicate<Jid> isComponent,
-            Consumer<Envelope> router,
+            StanzaRouter router,
             BiConsumer<@Nullable Endpoint, Envelope> unavailableSender) {
         int maxEntries = node.limits().maxTrackedPresences();
         budget = new ResourceBudget(
@@ -60,7 +58,7 @@ public final class PresenceTracker {
         index = new DeliveredPresenceIndex(maxEntries, budget);
         senders = new PresenceSenders(node, new AwaitedConnectors(), isRemote, isComponent);
         recorder = new PresenceRecorder(index, senders, meters, from -> ends().announceEnd(from, true, null));
-        refresher = new LateBroadcastProber(senders, subscriptions, router);
+        refresher = new PresenceRefreshScheduler(senders, subscriptions, router);
         Consumer<Envelope> toComponent = departure -> unavailableSender.accept(null, departure);
         announcer = new ComponentDepartureAnnouncer(
                 node.cluster(), node.limits(), subscriptions, isComponent, departures, meters, toComponent);
@@ -91,7 +89,7 @@ public final class PresenceTracker {
         return ends;
     }
 
-    LateBroadcastProber refresher() {
+    public PresenceRefreshScheduler refresher() {
         return refresher;
     }
 

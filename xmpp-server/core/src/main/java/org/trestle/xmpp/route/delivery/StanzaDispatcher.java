@@ -129,13 +129,9 @@ public final class StanzaDispatcher {
     public void refreshIfSenderHasMoved(Envelope late) {
         if (late.sequenceNumber() == 0
                 && late.stanza() instanceof Presence presence
-                && (presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)
+                && presence.isAvailability()
                 && presence.from() instanceof FullJid from) {
-            presenceTracker.refresher().onResentFromRemote(from, late);
-            Binding sender = directory.binding(from.bareJid().toString(), from.resource());
-            if (sender != null && !sender.waiting() && !isLocal(sender.node())) {
-                reroute.reroute(new Envelope(Presence.of(Presence.Type.PROBE, presence.to(), from), null, 0), "");
-            }
+            presenceTracker.refresher().onResent(from, late);
         }
     }
 

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -16,7 +15,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
@@ -39,7 +38,7 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
     private final BiPredicate<Jid, Jid> blocks;
     private final SessionPresenceTracker tracker;
     private final RouteMeters meters;
-    private final Consumer<Envelope> router;
+    private final StanzaRouter router;
 
     /** @param sequence returns the sequence number of the latest change that has been passed to the watchers */
     CachedPresenceWriter(
@@ -52,7 +51,7 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
             BiPredicate<Jid, Jid> blocks,
             SessionPresenceTracker tracker,
             RouteMeters meters,
-            Consumer<Envelope> router) {
+            StanzaRouter router) {
         this.cluster = cluster;
         this.cache = cache;
         this.sequence = sequence;
@@ -99,7 +98,7 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
             presence = presence == null ? Presence.of(Presence.Type.UNAVAILABLE, from, null) : presence;
         }
         if (presence == null) {
-            router.accept(new Envelope(Presence.of(Presence.Type.PROBE, recipient, from), null, 0));
+            router.refreshPresence(from, recipient);
             session.pacedOutput().charge(change.footprint());
             return;
         }

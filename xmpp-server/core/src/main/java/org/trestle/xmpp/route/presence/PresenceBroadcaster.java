@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -18,7 +17,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
@@ -68,7 +67,6 @@ public final class PresenceBroadcaster
     private final PresenceFanOut watchers;
     private final PresenceCacheRepairer repairer;
     private final CachedPresenceWriter writer;
-    private final NewSubscriberTracker newSubscribers;
     private final EarlierChangesQuery earlierChanges;
     private final List<ListenerRegistration> registrations;
 
@@ -86,10 +84,7 @@ public final class PresenceBroadcaster
 
     private long ticks;
 
-    /**
-     * @param blocks whether the account of the first address blocks the second address
-     * @param router routes a probe
-     */
+    /** @param blocks whether the account of the first address blocks the second address */
     public PresenceBroadcaster(
             RouterDependencies dependencies,
             RoutingFrameSender link,
@@ -97,7 +92,7 @@ public final class PresenceBroadcaster
             BiPredicate<Jid, Jid> blocks,
             PresenceTracker tracker,
             RouteMeters meters,
-            Consumer<Envelope> router) {
+            StanzaRouter router) {
         this.cluster = dependencies.cluster();
         this.directory = cluster.directory();
         this.link = link;
@@ -120,7 +115,6 @@ public final class PresenceBroadcaster
                 meters,
                 router);
         this.remote = new RemotePresenceRepeater(dependencies, cache, watchers, audience, blocks, router);
-        this.newSubscribers = new NewSubscriberTracker(dependencies.endpoints(), dependencies.timers());
         this.earlierChanges = new EarlierChangesQuery(cluster, dependencies.timers(), this::recentChanges);
         this.registrations = List.of(directory.listen(this), cluster.onServing(repairer::onServingChanged));
     }
@@ -159,12 +153,12 @@ public final class PresenceBroadcaster
 
     @Override
     public void expectProbe(ClientSession session, Jid subscriber) {
-        newSubscribers.add(session, subscriber);
+        tracker.refresher().onNewSubscriber(session, subscriber);
     }
 
     @Override
     public void onProbeAnswered(ClientSession session, Jid prober) {
-        newSubscribers.remove(session, prober);
+        tracker.refresher().onProbeAnswered(session, prober);
     }
 
     /** See {@link RemotePresenceRepeater}. */
@@ -307,7 +301,7 @@ public final class PresenceBroadcaster
         for (Jid subscriber : subscriptions.otherSubscribers(session.address().bareJid())) {
             // A component that has lost the same node may have probed in vain.
             if (current != null && subscriber.local() == null && isComponent(subscriber)) {
-                session.context().router().route(current.withTo(subscriber), session);
+                session.context().router().refreshPresence(session.address(), subscriber);
             }
         }
         int knownTicks;
@@ -461,7 +455,6 @@ public final class PresenceBroadcaster
             expireDepartures();
         }
         repairer.tick();
-        newSubscribers.tick();
     }
 
     private void expireDepartures() {

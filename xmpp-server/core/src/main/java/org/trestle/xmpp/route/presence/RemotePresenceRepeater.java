@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
@@ -19,7 +18,7 @@ import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
-import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
@@ -37,7 +36,7 @@ final class RemotePresenceRepeater {
     private final PresenceFanOut watchers;
     private final PresenceAudience audience;
     private final BiPredicate<Jid, Jid> blocks;
-    private final Consumer<Envelope> router;
+    private final StanzaRouter router;
     private final Set<String> requested = new HashSet<>();
 
     /** The domains that are being repaired, with the remaining ticks. */
@@ -51,7 +50,7 @@ final class RemotePresenceRepeater {
             PresenceFanOut watchers,
             PresenceAudience audience,
             BiPredicate<Jid, Jid> blocks,
-            Consumer<Envelope> router) {
+            StanzaRouter router) {
         this.dependencies = dependencies;
         this.cache = cache;
         this.watchers = watchers;
@@ -98,8 +97,7 @@ final class RemotePresenceRepeater {
 
     private void repeatPresence(ClientSession session, Set<String> domains) {
         FullJid jid = session.address();
-        session.runLater(() -> subscribers(jid, domains)
-                .forEach(each -> session.handleProbe(Presence.of(Presence.Type.PROBE, each, jid), null)));
+        session.runLater(() -> subscribers(jid, domains).forEach(each -> router.refreshPresence(jid, each)));
     }
 
     /**
@@ -120,7 +118,7 @@ final class RemotePresenceRepeater {
                 Payload.EMPTY);
         session.runLater(() -> List.copyOf(session.presenceState().directed()).stream()
                 .filter(to -> domains.contains(to.domain()))
-                .forEach(to -> session.context().router().route(record.withTo(to), null)));
+                .forEach(to -> router.route(record.withTo(to), null)));
     }
 
     private void repeatDeparture(PresenceChange departure, Set<String> domains) {
@@ -129,7 +127,7 @@ final class RemotePresenceRepeater {
         if (now == null || !SessionAvailabilityCodec.isAvailable(now)) {
             Presence unavailable =
                     Objects.requireNonNullElse(departure.presence(), Presence.of(Presence.Type.UNAVAILABLE, jid, null));
-            subscribers(jid, domains).forEach(each -> router.accept(new Envelope(unavailable.withTo(each), null, 0)));
+            subscribers(jid, domains).forEach(each -> router.route(unavailable.withTo(each), null));
         }
     }
 

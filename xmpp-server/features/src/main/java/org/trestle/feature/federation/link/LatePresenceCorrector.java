@@ -30,7 +30,7 @@ final class LatePresenceCorrector {
     void check(QueuedStanza stanza) {
         if (!stanza.isFromLog()
                 && stanza.stanza() instanceof Presence presence
-                && (presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)
+                && presence.isAvailability()
                 && presence.from() instanceof FullJid from) {
             if (presence.type() == Presence.Type.AVAILABLE && !isAvailable(from)) {
                 suspects.add(from);
@@ -74,6 +74,6 @@ final class LatePresenceCorrector {
     }
 
     private void probe(FullJid session, Jid recipient) {
-        services.federation.endpoints().router().route(Presence.of(Presence.Type.PROBE, recipient, session), null);
+        services.federation.endpoints().router().refreshPresence(session, recipient);
     }
 }
