@@ -195,6 +195,21 @@ final class ResentStanzaTest extends ArchiveFixture {
         return connection.attach(cluster.node(node), "secret-of-cb1");
     }
 
+    @Test
+    void aConnectorsCommitIsAcknowledgedOnlyWhenItsNextNodeHasAppliedIt() throws Exception {
+        Peer first = connectorWithStalledMessage();
+        cluster.log().lag(cluster.node(2).id, true);
+        cluster.log().release(cluster.node(0).id);
+        awaitEcho(first, "stalled");
+        continueAfter(first, 3);
+        cluster.settleAll();
+        cluster.settleAll();
+        assertNull(first.next());
+
+        cluster.log().lag(cluster.node(2).id, false);
+        first.expectIq(Iq.Type.RESULT, "sequence");
+    }
+
     /** Returns a connection on the first node, whose room message with the number 3 is waiting for the log. */
     private Peer connectorWithStalledMessage() throws Exception {
         Peer first = continueAfter(connector(0), 0);
