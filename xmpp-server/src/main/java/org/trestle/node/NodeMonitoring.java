@@ -35,6 +35,7 @@ import org.trestle.operations.diagnostics.metrics.ProcessMetrics;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.operations.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.operations.diagnostics.monitoring.MeterReader;
+import org.trestle.operations.diagnostics.starvation.StarvationMonitor;
 import org.trestle.operations.drain.DrainAlarms;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.store.PostgresCommands;
@@ -83,6 +84,8 @@ final class NodeMonitoring {
         CallBridgeNodeLocator bridges = new CallBridgeNodeLocator(cluster, access.callBridges, settings);
         timeline =
                 new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
+        StarvationMonitor starvation = StarvationMonitor.start(config.node().name(), timers, runtime.metrics);
+        started.add("starvation monitor", starvation);
         alarms = new AlarmTracker(
                 List.of(
                         new ClusterAlarms(
@@ -114,6 +117,7 @@ final class NodeMonitoring {
                         PostgresCommands.alarms(config.node().name(), runtime.database),
                         new UnfinishedRestoreAlarms(cluster, timers::now),
                         new DrainAlarms(cluster),
+                        starvation,
                         new OverloadAlarms(config.node().name(), runtime.metrics),
                         new ResourceBudgetAlarms(
                                 config.node().name(), Capabilities::budgets, runtime.metrics, timers::nanos),

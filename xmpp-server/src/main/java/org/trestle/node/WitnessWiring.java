@@ -35,6 +35,7 @@ import org.trestle.operations.diagnostics.doctor.FlushTimeCheck;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.doctor.WitnessChecks;
+import org.trestle.operations.diagnostics.starvation.StarvationMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.runtime.config.NodeConfig;
@@ -83,7 +84,10 @@ final class WitnessWiring {
 
         LocalNodeSettings settings = LocalNodeSettings.read(config.data());
         PkiFileResolver files = new PkiFileResolver(PkiDirectory.in(config.data()), () -> settings);
-        Doctor doctor = doctor(options, cluster);
+        StarvationMonitor starvation =
+                StarvationMonitor.start(config.node().name(), cluster.timers(), new SimpleMeterRegistry());
+        started.add("starvation monitor", starvation);
+        Doctor doctor = doctor(options, cluster, starvation);
         started.add("doctor", doctor);
         ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, null);
         MachineCommands machines = new MachineCommands(
@@ -114,13 +118,14 @@ final class WitnessWiring {
         return commands;
     }
 
-    private static Doctor doctor(NodeOptions options, ClusterNode cluster) {
+    private static Doctor doctor(NodeOptions options, ClusterNode cluster, StarvationMonitor starvation) {
         NodeConfig config = options.node();
         return Doctor.ofWitness(List.of(
                 new WitnessChecks(List.of(
                         new ClusterAlarms(
                                 cluster, new MemberStartCommandCache(cluster, options.startCommand()), member -> null),
                         new WitnessAlarms(cluster),
+                        starvation,
                         new ClockAlarms(cluster, cluster.time(), () -> null))),
                 new HostChecks(() -> HostResources.now(config.data()), () -> FlushTimeCheck.ofThisNode(cluster))));
     }

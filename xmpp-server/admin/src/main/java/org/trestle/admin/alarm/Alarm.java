@@ -117,6 +117,9 @@ public record Alarm(String type, String about, String reason, String description
     /** Stanzas arrive faster than the cluster commits them, so a node is slowing down its heaviest senders. */
     public static final String OVERLOADED = "overloaded";
 
+    /** Other programs, the hypervisor or a limit withhold processor time, memory or disk time from a node. It replaces that node's alarm {@code overloaded}. */
+    public static final String HOST_STARVED = "hostStarved";
+
     /** A configured limit has refused clients in the last five minutes. {@link #about} is the node, a slash and the option. */
     public static final String LIMIT_REACHED = "limitReached";
 

@@ -144,6 +144,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.STORE_TIME_AHEAD,
                     Alarm.BUDGET_EXHAUSTED,
                     Alarm.OVERLOADED,
+                    Alarm.HOST_STARVED,
                     Alarm.LIMIT_REACHED,
                     Alarm.TASK_FAILING -> new DiagnosticFinding(Layer.MACHINE, Set.of(), text, alarm.remedy());
             default -> new DiagnosticFinding(Layer.LOGIN, Set.of(), text, alarm.remedy());

@@ -1,13 +1,12 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.xmpp.endpoint.admission.OverloadReporter;
 
-/** Raises an alarm while the {@link OverloadReporter} reports an overload. */
+/** Raises an alarm while the {@link OverloadReporter} reports an overload, unless a starved host explains it. */
 public final class OverloadAlarms implements AlarmTracker.Source {
     private final String node;
     private final MeterRegistry registry;
@@ -20,8 +19,7 @@ public final class OverloadAlarms implements AlarmTracker.Source {
 
     @Override
     public List<Alarm> now() {
-        Gauge overloaded = registry.find(OverloadReporter.OVERLOADED_METER).gauge();
-        if (overloaded == null || overloaded.value() == 0) {
+        if (!OverloadReporter.isOverloaded(registry) || OverloadReporter.isStarved(registry)) {
             return List.of();
         }
         return List.of(
@@ -31,7 +29,7 @@ public final class OverloadAlarms implements AlarmTracker.Source {
                         "error",
                         node
                                 + ": stanzas arrive faster than the cluster commits them, so the heaviest senders are slowed down",
-                        "the log of " + node
+                        "if another node is starved by its host, correct that first; otherwise the log of " + node
                                 + " names the heaviest sender after the words 'this node is overloaded'; reduce its traffic, or use faster processors or disks"));
     }
 }
