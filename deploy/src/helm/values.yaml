@@ -35,11 +35,16 @@ storage:
   class: ""
 
 # The memory (request and limit) and CPU (request) of each node. The Java heap is half of the memory.
+# The CPU request is the node's weight on a busy host. There is no CPU limit, because it would pause the node.
 memory: 1Gi
 cpu: 500m
 
 # The requests and limits of the node's container. They take precedence over "memory" and "cpu".
 resources: {}
+
+# If above 0, the chart creates a PriorityClass with this value, such as 1000000, so that a full host evicts other pods first. That needs
+# the right to create cluster-wide objects. "priorityClassName" selects an existing class instead.
+priority: 0
 
 # Further options for the node's Java runtime.
 javaOptions: ""
@@ -76,7 +81,7 @@ bridge:
   # Whether each pod also runs the packaged call bridge, which hosts spaces. The image has no Janus, so a call has up to six participants.
   enabled: false
   resources:
-    requests: {cpu: 50m, memory: 256Mi}
+    requests: {cpu: 250m, memory: 256Mi}
     limits: {memory: 512Mi}
 
 serviceMonitor:

@@ -30,7 +30,7 @@ spec:
             # A restarted node has a new address, and by default Java caches the old one for 30 s.
             - {name: TRESTLE_JAVA_OPTS, value: -Dsun.net.inetaddr.ttl=2}
           resources:
-            requests: {cpu: 50m, memory: 192Mi}
+            requests: {cpu: 250m, memory: 192Mi}
             limits: {memory: 192Mi}
           securityContext:
             runAsNonRoot: true

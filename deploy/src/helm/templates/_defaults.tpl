@@ -11,7 +11,7 @@ javaOptions: ""
 sessionAffinity: ClientIP
 bridge:
   resources:
-    requests: {cpu: 50m, memory: 256Mi}
+    requests: {cpu: 250m, memory: 256Mi}
     limits: {memory: 512Mi}
 serviceMonitor: {interval: 30s, labels: {}}
 terminationGracePeriodSeconds: 900

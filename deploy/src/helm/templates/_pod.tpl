@@ -43,3 +43,10 @@ securityContext: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- .Values.storage.size | default $size }}
 {{- end }}
+
+{{/* The name of the PriorityClass that the chart creates, if any. It contains the value, which Kubernetes cannot change. */}}
+{{- define "trestle.ownPriorityClass" -}}
+{{- if and .Values.priority (not .Values.priorityClassName) }}
+{{- printf "trestle.%s.%s.%d" .Release.Namespace .Release.Name (int .Values.priority) }}
+{{- end }}
+{{- end }}

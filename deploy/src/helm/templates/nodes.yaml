@@ -28,6 +28,9 @@ spec:
       {{ $name }}: {{ toJson $value }}
       {{- end }}
       {{- end }}
+      {{- with include "trestle.ownPriorityClass" . }}
+      priorityClassName: {{ . }}
+      {{- end }}
       {{- if .Values.hostNetwork }}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet

@@ -5,6 +5,13 @@ x-through-the-connector: &through-the-connector
     XMPP_SERVER: connector
     XMPP_PORT: "5322"
 
+# The containers that carry calls join the slice of Trestle's services, where neither a node nor other containers starve them. If Docker
+# runs in an unprivileged container, set CALLS_OOM_SCORE=0 in .env.
+x-priority: &priority
+    cgroup_parent: trestle.slice
+    cpu_shares: 5120
+    oom_score_adj: ${CALLS_OOM_SCORE:--500}
+
 services:
     # Compose does not start a service whose profile nobody has selected.
     prosody:
@@ -12,6 +19,8 @@ services:
 
     # The focus and the video bridge keep their connections to the connector while nodes fail.
     connector:
+        <<: *priority
+        mem_reservation: 128m
         image: ${TRESTLE_IMAGE:?set TRESTLE_IMAGE in .env to the image of Trestle}
         command: [connector, --config, /etc/trestle/connector.conf]
         restart: ${RESTART_POLICY:-unless-stopped}
@@ -22,6 +31,7 @@ services:
             meet.jitsi:
 
     jicofo:
+        <<: *priority
         depends_on: !override [connector]
         environment:
             <<: *through-the-connector
@@ -30,6 +40,7 @@ services:
             JICOFO_HEALTH_CHECKS_USE_PRESENCE: "1"
 
     jvb:
+        <<: *priority
         depends_on: !override [connector]
         environment: *through-the-connector
 

@@ -7,6 +7,7 @@ const groups = new Map([
   ['v1', 'core/v1'],
   ['apps/v1', 'apps/v1'],
   ['policy/v1', 'policy/v1'],
+  ['scheduling.k8s.io/v1', 'scheduling/v1'],
 ]);
 
 for (const [number, document] of parseAllDocuments(readFileSync(0, 'utf8')).entries()) {

@@ -67,6 +67,9 @@ final class ChartTest {
         String plain = render(LEAST);
         assertValid(plain);
         assertTrue(plain.contains("kind: Secret"), plain);
+        assertTrue(
+                plain.replaceAll("\\s+", " ").contains("limits: memory: 1Gi requests: cpu: 500m memory: 1Gi"), plain);
+        assertFalse(plain.contains("PriorityClass"), "the rights for one namespace suffice");
         assertTrue(plain.contains("calls-2.calls-nodes.conferencing.svc"), plain);
 
         assertTrue(
@@ -83,6 +86,7 @@ final class ChartTest {
     void appliesOptionalValues() throws Exception {
         String full = render(with(
                 "nodes=5",
+                "priority=1000000",
                 "certificate=own",
                 "hostNetwork=true",
                 "requireZoneSpread=true",
@@ -95,6 +99,8 @@ final class ChartTest {
                 "serviceAnnotations.proxied=yes",
                 "configuration=trestle.web.monitors = [\"10.0.0.0/8\"]"));
         assertValid(full);
+        assertTrue(full.contains("priorityClassName: trestle.conferencing.calls.1000000"), full);
+        assertTrue(full.contains("kind: PriorityClass") && full.contains("value: 1000000"), full);
         assertTrue(full.contains("calls-1.site: \"west\\n\""), full);
         assertTrue(full.contains("whenUnsatisfiable: DoNotSchedule"), full);
         assertTrue(full.contains("calls-4.calls-nodes.conferencing.svc"), full);
@@ -143,6 +149,7 @@ final class ChartTest {
                 "certificate=own",
                 "storage.size=2Gi",
                 "zones=false",
+                "bridge.resources.requests.cpu=100m",
                 "bridge.enabled=true",
                 "securityContext.readOnlyRootFilesystem=false",
                 "serviceMonitor.enabled=true",

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record InstallationEnvironment(
         @Nullable String home, Map<String, String> environment, long pid, String cgroup, boolean isPodman) {
     private static final String PACKAGE_HOME = "/usr/lib/trestle";
-    private static final Pattern SYSTEM_SERVICE = Pattern.compile("(?m)/system\\.slice/(?:.*/)?([^/]+)\\.service$");
+    private static final Pattern SYSTEM_SERVICE =
+            Pattern.compile("(?m)/(?:system|trestle)\\.slice/(?:.*/)?([^/]+)\\.service$");
 
     public static InstallationEnvironment current() {
         String cgroup;

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class InstallationEnvironmentTest {
     private static final Path CONFIG = Path.of("/etc/trestle/trestle.conf");
-    private static final String SERVICE = "0::/system.slice/trestle.service\n";
+    private static final String SERVICE = "0::/trestle.slice/trestle.service\n";
 
     private static String startCommand(String home, Map<String, String> environment, String cgroup) {
         return new InstallationEnvironment(home, environment, 77, cgroup, false).startCommand(CONFIG, null);
