@@ -48,12 +48,17 @@ final class SiteCalls implements AutoCloseable {
                                     .toArray(String[]::new))
                     .split("\\s+");
             HostService edge = new HostService(
-                    host.wrapper(), Path.of(data + ".log"), "edge", "run", "--config", config.toString());
+                    sites.asService(host, "trestle-edge.service"),
+                    Path.of(data + ".log"),
+                    "edge",
+                    "run",
+                    "--config",
+                    config.toString());
             BridgeProcess bridge = new BridgeProcess(
                     node,
                     "bridge-" + site,
                     "trestle { site = " + site + ", bridge.media = " + MEDIA + " }",
-                    sites.host(node).wrapper());
+                    sites.asService(sites.host(node), "trestle-bridge.service"));
             services.put(site, new Services(host, edge, bridge));
             edge.start();
             edge.awaitReady();

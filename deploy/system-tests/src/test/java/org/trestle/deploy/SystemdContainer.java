@@ -24,21 +24,27 @@ final class SystemdContainer implements AutoCloseable {
 
     /** Boots the container. Prints the reason and returns null if systemd cannot be started. */
     static @Nullable SystemdContainer boot(Path disk, Path log) throws IOException {
-        return boot(disk, log, "--private-network");
+        return start(log, Stream.of(disk.toString(), "--private-network"));
     }
 
     /** Boots the container in an existing network namespace. */
     static @Nullable SystemdContainer boot(Path disk, Path log, Path namespace) throws IOException {
-        return boot(disk, log, "--network-namespace-path=" + namespace);
+        return start(log, Stream.of(disk.toString(), "--network-namespace-path=" + namespace));
     }
 
-    private static @Nullable SystemdContainer boot(Path disk, Path log, String network) throws IOException {
+    /** Boots a container whose systemd can apply CPU weights, with options of systemd-nspawn. It shares the test's loopback. */
+    static @Nullable SystemdContainer bootWithWeights(Path disk, Path log, String... options) throws IOException {
+        return start(log, Stream.concat(Stream.of("--weights", disk.toString()), Stream.of(options)));
+    }
+
+    private static @Nullable SystemdContainer start(Path log, Stream<String> arguments) throws IOException {
         if (!Programs.has("systemd-nspawn")) {
             SkipPolicy.skipPart("systemd-nspawn", "the program is not installed");
             return null;
         }
         Process process = new ProcessBuilder(
-                        "unshare", "--mount", "system-tests/src/test/sh/boot", disk.toString(), network)
+                        Stream.concat(Stream.of("unshare", "--mount", "system-tests/src/test/sh/boot"), arguments)
+                                .toList())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

@@ -3,6 +3,7 @@ package org.trestle.deploy;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.trestle.deploy.bench.CpuGroups;
 import org.trestle.deploy.bench.sites.SiteNetwork;
 import org.trestle.deploy.bench.sites.SiteNetwork.Host;
 
@@ -27,6 +29,7 @@ final class TwoSites implements AutoCloseable {
     final SiteNetwork network;
     final TestCluster cluster;
     private final List<Host> hosts = new ArrayList<>();
+    private final CpuGroups groups = new CpuGroups(Path.of("src/package/systemd"));
 
     /** A member that reports itself as the leader of a Raft term. */
     record Leadership(NodeProcess leader, long term) {}
@@ -41,7 +44,7 @@ final class TwoSites implements AutoCloseable {
                 hosts.size(),
                 5222,
                 number -> hosts.get(number - 1).address(),
-                number -> hosts.get(number - 1).wrapper());
+                number -> asService(hosts.get(number - 1), "trestle.service"));
     }
 
     /** @param defaultTimeouts whether the members use the product's timeouts, which need an idle host */
@@ -62,6 +65,22 @@ final class TwoSites implements AutoCloseable {
         }
         witness().makeWitness();
         cluster.form();
+    }
+
+    /**
+     * Returns the command prefix for a service on a host. In a timed run, the service has the CPU weights of its unit, because
+     * the browsers would otherwise starve it.
+     */
+    List<String> asService(Host host, String unit) {
+        List<String> wrapper = new ArrayList<>(host.wrapper());
+        if (SiteMeasurements.TIMED) {
+            try {
+                wrapper.addAll(0, groups.wrapper(groups.like("trestle.slice", host.name()), groups.like(unit, unit)));
+            } catch (IOException refused) {
+                throw new UncheckedIOException(refused);
+            }
+        }
+        return wrapper;
     }
 
     Host host(NodeProcess node) {
@@ -154,7 +173,7 @@ final class TwoSites implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try {
+        try (groups) {
             cluster.close();
         } finally {
             network.close();

@@ -50,7 +50,13 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     private @Nullable IntFunction<String> trainingOptions;
     private IntFunction<Map<String, String>> environment = node -> Map.of();
+    private NodeWrapper wrapper = node -> List.of();
     private String certificateOptions = "";
+
+    /** Provides the command prefix with which a node is started. */
+    public interface NodeWrapper {
+        List<String> of(int node) throws IOException;
+    }
 
     public TrestleXmppServer(Path distribution, Path directory, int nodes, ServerSettings settings) {
         this(nodes == 1 ? ONE_NODE : THREE_NODES, distribution, directory, nodes, settings);
@@ -158,6 +164,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                         certificateOptions));
         ProcessBuilder program = new ProcessBuilder(
                 distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString());
+        program.command().addAll(0, wrapper.of(node));
         environment.apply(node).forEach((key, value) -> program.environment().merge(key, value, "%s %s"::formatted));
         if (trainingOptions != null) {
             program.environment().put("TRESTLE_JAVA_OPTS", trainingOptions.apply(node));
@@ -178,6 +185,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     /** Stops one node gracefully, and lets its JVM take as long as it needs to write its recording. */
     public void finishTraining(int node) throws IOException {
         nodes.get(node).stop(RECORDING_TIMEOUT);
+    }
+
+    public void wrapNodes(NodeWrapper commandPrefix) {
+        wrapper = commandPrefix;
     }
 
     public Path directory() {

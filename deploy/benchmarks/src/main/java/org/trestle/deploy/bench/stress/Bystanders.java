@@ -26,6 +26,7 @@ final class Bystanders {
 
     private final LoadGenerator generator;
     private final RoomLoad load;
+    private final Map<String, List<ClosedLoopTrafficSource>> sourcesByUnit = new LinkedHashMap<>();
     private final Map<String, TrafficDriver> probes = new LinkedHashMap<>();
 
     // These fields are confined to the generator's event loop.
@@ -38,18 +39,13 @@ final class Bystanders {
         this.load = load;
         List<ResumableClient> talkers = generator.login(ClientEndpoint.tcp(load.cluster), CLIENTS / 2);
         List<ResumableClient> joiners = generator.login(ClientEndpoint.tcp(load.cluster), CLIENTS / 2);
-        add(
+        sourcesByUnit.put(
                 ResultUnits.QUIET_USER,
                 ChatRoom.interleave(ChatRoom.open(generator, "quiet", talkers, RoomLoad.ROOM_SIZE)));
-        add(ResultUnits.BRIDGE_PROBE, connectBridge(talkers));
-        add(ResultUnits.JOIN_PROBE, joiners.stream().map(this::joins).toList());
+        sourcesByUnit.put(ResultUnits.BRIDGE_PROBE, connectBridge(talkers));
+        sourcesByUnit.put(
+                ResultUnits.JOIN_PROBE, joiners.stream().map(this::joins).toList());
         generator.onIncident(load::count);
-    }
-
-    private void add(String unit, List<ClosedLoopTrafficSource> sources) throws IOException {
-        TrafficDriver driver = new TrafficDriver(generator, List.of());
-        driver.add(sources);
-        probes.put(unit, driver);
     }
 
     /** The client joins one of the busy rooms, and leaves it. */
@@ -98,8 +94,12 @@ final class Bystanders {
         bridge.send("<iq type='%s' id='%s' from='%s' to='%s'>%s</iq>".formatted(type, id, bridge.jid(), to, payload));
     }
 
+    /** Starts a new measurement. */
     void start() throws IOException {
-        for (TrafficDriver probe : probes.values()) {
+        for (var sources : sourcesByUnit.entrySet()) {
+            TrafficDriver probe = new TrafficDriver(generator, List.of());
+            probe.add(sources.getValue());
+            probes.put(sources.getKey(), probe);
             probe.paceEvenly(PER_SECOND);
         }
     }
