@@ -18,7 +18,8 @@ final class CpuGroupsIT {
     void aCommandRunsWithTheWeightsOfTheUnitsUntilTheGroupsAreClosed() throws Exception {
         Path service;
         try (CpuGroups groups = new CpuGroups(Path.of("src/package/systemd"))) {
-            List<String> command = new ArrayList<>(groups.wrapper(groups.like("trestle.slice", "slice"), groups.like("trestle.service", "node")));
+            List<String> command = new ArrayList<>(
+                    groups.wrapper(groups.like("trestle.slice", "slice"), groups.like("trestle.service", "node")));
             service = Path.of(command.get(command.size() - 1));
             command.addAll(List.of("sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $!"));
             String pid = Shell.run(command.toArray(String[]::new)).strip();
@@ -30,6 +31,7 @@ final class CpuGroupsIT {
 
     private static int weight(Path group) throws Exception {
         Path legacy = group.resolve("cpu.shares");
-        return Integer.parseInt(Files.readString(Files.exists(legacy) ? legacy : group.resolve("cpu.weight")).strip());
+        return Integer.parseInt(Files.readString(Files.exists(legacy) ? legacy : group.resolve("cpu.weight"))
+                .strip());
     }
 }
