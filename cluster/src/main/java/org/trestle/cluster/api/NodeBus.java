@@ -126,6 +126,14 @@ public interface NodeBus {
     default void requestAcknowledgements() {}
 
     /**
+     * Runs {@code task} on the calling event loop when the bus next checks that loop's frames, so that it needs no wake-up of its
+     * own. That takes at most as long as a periodic acknowledgement.
+     */
+    default void atNextCheck(Runnable task) {
+        task.run();
+    }
+
+    /**
      * Passes the frames that the calling event loop sent to lost nodes to the {@link #onReturned} handler immediately,
      * so that the loop's next frames cannot overtake them. Without this call, they are returned shortly afterwards.
      */

@@ -48,6 +48,8 @@ final class EventLoopFrameSender {
 
     private Runnable afterReturn = () -> {};
     private boolean checkScheduled;
+    private boolean closed;
+    private final List<Runnable> atNextCheck = new ArrayList<>();
     private int checksWhileAwaiting;
     private final List<Awaited> awaited = new ArrayList<>();
 
@@ -344,6 +346,20 @@ final class EventLoopFrameSender {
         }
     }
 
+    void atNextCheck(Runnable task) {
+        atNextCheck.add(task);
+        if (closed) {
+            runCheckTasks();
+        } else {
+            scheduleCheck();
+        }
+    }
+
+    private void runCheckTasks() {
+        atNextCheck.forEach(loop::execute);
+        atNextCheck.clear();
+    }
+
     private void scheduleCheck() {
         if (!checkScheduled) {
             checkScheduled = true;
@@ -352,6 +368,7 @@ final class EventLoopFrameSender {
                     () -> loop.execute(() -> {
                         checkScheduled = false;
                         check();
+                        runCheckTasks();
                     }));
         }
     }
@@ -440,6 +457,8 @@ final class EventLoopFrameSender {
         kept = 0;
         toReturn = new ArrayList<>();
         checkScheduled = true;
+        closed = true;
+        runCheckTasks();
         publishIfAcknowledged();
         return all;
     }

@@ -212,6 +212,16 @@ public final class PeerTransportNodeBus implements NodeBus {
     }
 
     @Override
+    public void atNextCheck(Runnable task) {
+        EventLoopFrameSender sender = sender();
+        if (sender.loop().inEventLoop()) {
+            sender.atNextCheck(task);
+        } else {
+            task.run();
+        }
+    }
+
+    @Override
     public void requestAcknowledgements() {
         EventLoopFrameSender sender = sender();
         if (sender.loop().inEventLoop()) {

@@ -113,6 +113,16 @@ final class DelegatingBus implements NodeBus {
     }
 
     @Override
+    public void atNextCheck(Runnable task) {
+        NodeBus bus = current;
+        if (bus == null) {
+            task.run();
+        } else {
+            bus.atNextCheck(task);
+        }
+    }
+
+    @Override
     public void requestAcknowledgements() {
         NodeBus bus = current;
         if (bus != null) {

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -605,5 +606,21 @@ final class PeerTransportNodeBusTest {
 
         assertEquals(upTo(taken), sender.acknowledged);
         assertEquals(0, sender.registry.get(ResourceBudget.USED_METER).gauge().value());
+    }
+
+    @Test
+    void aTaskForTheNextCheckRunsOnceAlsoOnAnIdleOrClosedBus() {
+        AtomicInteger runs = new AtomicInteger();
+        a.bus.atNextCheck(runs::incrementAndGet);
+        pass(10);
+        assertEquals(0, runs.get());
+        pass(50);
+        assertEquals(1, runs.get());
+
+        a.bus.close(new UnacknowledgedFrameStore(directory), task -> {});
+        pass(100);
+        a.bus.atNextCheck(runs::incrementAndGet);
+        pass(100);
+        assertEquals(2, runs.get());
     }
 }

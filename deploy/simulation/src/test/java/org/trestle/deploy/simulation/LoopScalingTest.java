@@ -24,6 +24,11 @@ import org.trestle.deploy.simulation.workload.SteadyWorkload;
 class LoopScalingTest {
     private static final double MAX_RATIO = 1.25;
     private static final int STANZAS = 200;
+
+    /** Limits with two loops. Unlike those of {@code MessageCostTest}, they include acknowledgements and the effect of batching. */
+    private static final Map<String, Long> MAX_COUNTS =
+            Map.of("frames for ARCHIVED_MESSAGE", 1120L, "frames for DIRECT_MESSAGE", 1160L);
+
     private static final int ROOM_SIZE = 10;
     private static final Duration INTERVAL = Duration.ofSeconds(1).dividedBy(300);
 
@@ -43,7 +48,7 @@ class LoopScalingTest {
                 long base = withTwo.get(subject);
                 String measured = subject + ": " + base + " with 2 loops, " + count + " with 16";
                 System.out.println("measured: " + measured);
-                if (count == 0 || count > MAX_RATIO * base) {
+                if (base > MAX_COUNTS.getOrDefault(subject, Long.MAX_VALUE) || count == 0 || count > MAX_RATIO * base) {
                     problems.add(measured);
                 }
             });

@@ -315,7 +315,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     @Override
     public void attributeChanged(String name, @Nullable String text) {
         if (isWriting()) {
-            SessionReplica.writeAttribute(replicator.nextRecord(session), name, text);
+            SessionReplica.writeAttribute(replicator.nextLateRecord(session), name, text);
         }
     }
 
@@ -338,6 +338,15 @@ final class ReplicaWriter implements StreamManagementReplication {
             SessionReplica.writeDeferredSent(replicator.nextRecord(session));
         }
         hasDeferredPresence = false;
+    }
+
+    @Override
+    public void beforeNextFrame(Runnable task) {
+        if (isWriting()) {
+            replicator.beforeNextFrame(session, task);
+        } else {
+            task.run();
+        }
     }
 
     @Override

@@ -38,7 +38,9 @@ final class ReplicationBatcher {
     private List<ReplicaWriter> dirty = new ArrayList<>();
     private @Nullable ByteBuf batch;
     private @Nullable CompletableFuture<Void> batchReplicated;
+    private List<Runnable> postponed = new ArrayList<>();
     private boolean flushScheduled;
+    private boolean lateFlushScheduled;
     private boolean ackAwaited;
     private long sentBytes;
 
@@ -93,13 +95,57 @@ final class ReplicationBatcher {
         return out;
     }
 
+    /** Like {@link #nextRecord}, for a record that may wait for the next frame. Barriers do not cover it. */
+    ByteBuf nextLateRecord(ClientSession session) {
+        if (batch != null && batch.readableBytes() > MAX_BATCH_BYTES) {
+            return nextRecord(session);
+        }
+        ByteBuf out = openBatch();
+        StanzaCodec.text(out, session.id());
+        scheduleLateFlush();
+        return out;
+    }
+
+    /** Runs {@code task} just before the next frame is sent, so that its records need no frame of their own. */
+    void beforeNextFrame(Runnable task) {
+        postponed.add(task);
+        scheduleLateFlush();
+    }
+
+    /** Limits the wait for the next frame. An immediate acknowledgement then makes up for the delay. */
+    private void scheduleLateFlush() {
+        if (!lateFlushScheduled) {
+            lateFlushScheduled = true;
+            bus.atNextCheck(() -> {
+                lateFlushScheduled = false;
+                runPostponed();
+                ackAwaited |= !dirty.isEmpty();
+                if (batch != null) {
+                    scheduleFlush();
+                }
+            });
+        }
+    }
+
+    private void runPostponed() {
+        List<Runnable> due = postponed;
+        if (!due.isEmpty()) {
+            postponed = new ArrayList<>();
+            due.forEach(Runnable::run);
+        }
+    }
+
     private ByteBuf batch() {
+        scheduleFlush();
+        return openBatch();
+    }
+
+    private ByteBuf openBatch() {
         ByteBuf out = batch;
         if (out == null) {
             out = frame(expectedBytes);
             batch = out;
         }
-        scheduleFlush();
         return out;
     }
 
@@ -150,7 +196,7 @@ final class ReplicationBatcher {
 
     /**
      * Like {@link #whenAllPeersAcknowledge}, behind the loop's queued tasks; see {@link NodeBus#onReplicated}. An idle loop has
-     * no unsent records, because their flush would be queued. Thread-safe; the task runs on any thread.
+     * no unsent records other than late ones, because their flush would be queued. Thread-safe; the task runs on any thread.
      */
     void whenPeersHaveReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
         Runnable visit = () -> {
@@ -181,6 +227,9 @@ final class ReplicationBatcher {
 
     private void flush() {
         flushScheduled = true; // Records written during the flush join this batch and do not schedule another flush.
+        if (batch != null || !dirty.isEmpty()) {
+            runPostponed();
+        }
         List<ReplicaWriter> now = dirty;
         if (!now.isEmpty()) {
             dirty = new ArrayList<>();

@@ -429,6 +429,16 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return batcher(session.loop()).nextRecord(session);
     }
 
+    /** See {@link ReplicationBatcher#nextLateRecord}. */
+    ByteBuf nextLateRecord(ClientSession session) {
+        return batcher(session.loop()).nextLateRecord(session);
+    }
+
+    /** See {@link ReplicationBatcher#beforeNextFrame}. */
+    void beforeNextFrame(ClientSession session, Runnable task) {
+        batcher(session.loop()).beforeNextFrame(task);
+    }
+
     /**
      * Schedules {@code writer} to write its pending replication records at the end of the current iteration of the
      * session's event loop.

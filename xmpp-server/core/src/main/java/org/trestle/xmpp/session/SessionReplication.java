@@ -23,7 +23,8 @@ public interface SessionReplication {
     /** Schedules the replication of the session's presence and attributes. */
     void stateChanged();
 
-    /** Replicates one {@link SessionAttributes#putText} without the rest of the state. Requires feature level 9. */
+    /** Replicates one {@link SessionAttributes#putText} without the rest of the state. The record waits for the next
+     * frame, but precedes any later count of handled stanzas. Requires feature level 9. */
     void attributeChanged(String name, @Nullable String text);
 
     /** Runs a task once the standby has acknowledged all records written so far, or this node continues without it. */

@@ -62,6 +62,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         /** Like {@link #afterBarrier}, but covers only what the session's own event loop has sent. */
         void afterLoopBarrier(Runnable task);
 
+        /** Runs {@code task} when a new count can share a frame with other records, or after a short wait for that. */
+        void beforeNextFrame(Runnable task);
+
         /**
          * Schedules the replication of the count of safely delivered stanzas, {@link InboundAckTracker#delivered()}, to
          * the standby node.
@@ -300,7 +303,8 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     private void startRound() {
         int count = handled();
         int replicatedCount = delivered;
-        Runnable completion = () -> completeRound(count, replicatedCount);
+        Runnable complete = () -> completeRound(count, replicatedCount);
+        Runnable completion = count == replicatedCount ? complete : () -> host.beforeNextFrame(complete);
         if (mayUseOtherLoops) {
             host.afterBarrier(completion);
         } else {

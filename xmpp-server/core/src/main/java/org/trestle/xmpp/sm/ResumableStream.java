@@ -574,6 +574,11 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     @Override
+    public void beforeNextFrame(Runnable task) {
+        replication.beforeNextFrame(task);
+    }
+
+    @Override
     public void deliveredCountChanged() {
         replication.countsChanged();
     }

@@ -47,6 +47,9 @@ public interface StreamManagementReplication extends SessionReplication {
     /** Schedules the replication of the handled and acknowledged counts. */
     void countsChanged();
 
+    /** Runs {@code task} when its records can share a frame with others, or after a short wait for that. */
+    void beforeNextFrame(Runnable task);
+
     /** Passes a stanza to {@link ResumableStream#sendNow} once the standby has acknowledged all records written so far. */
     void sendWhenReplicated(Stanza stanza);
 

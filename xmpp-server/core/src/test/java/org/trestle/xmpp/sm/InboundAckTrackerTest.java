@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.time.SimTimers;
@@ -22,6 +23,7 @@ final class InboundAckTrackerTest {
     /** A replicated session whose barriers complete when the test says so. */
     private static final class FakeHost implements InboundAckTracker.Host {
         final Queue<Runnable> barriers = new ArrayDeque<>();
+        Executor nextFrame = Runnable::run;
         long nanos;
         boolean hasStandby = true;
         boolean superseded;
@@ -70,6 +72,11 @@ final class InboundAckTrackerTest {
         }
 
         @Override
+        public void beforeNextFrame(Runnable task) {
+            nextFrame.execute(task);
+        }
+
+        @Override
         public void deliveredCountChanged() {
             replicatedCounts++;
         }
@@ -107,6 +114,22 @@ final class InboundAckTrackerTest {
         assertEquals(List.of(1), acks);
         assertTrue(tracker.isSettled());
         assertTrue(host.barriers.isEmpty());
+    }
+
+    @Test
+    void onlyANewCountWaitsForTheNextFrame() {
+        Queue<Runnable> postponed = new ArrayDeque<>();
+        host.nextFrame = postponed::add;
+        receive(1);
+        tracker.whenSafe(acks::add);
+        completeAllBarriers();
+        assertEquals(0, host.replicatedCounts);
+
+        postponed.remove().run();
+        assertEquals(1, host.replicatedCounts);
+        assertEquals(List.of(), acks);
+        completeBarrier();
+        assertEquals(List.of(1), acks);
     }
 
     @Test
