@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,13 +26,16 @@ import org.trestle.turn.probe.RelayProbeResult;
 
 /**
  * Runs the README's commands on three machines that have systemd, Docker's bridge and the Debian package with its own
- * configuration. Only the subnet, the token and the prompt for a password are substituted.
+ * configuration. Only the subnet, the token and the prompt for a password are substituted. With {@code -Dtrestle.golden=write}, the test
+ * records the README's sample status.
  */
 @Tag("system")
 @Tag("selection")
 @Timeout(900)
 final class ReadmeClusterIT {
+    private static final Path README = Path.of("..", "README.md");
     private static final Pattern LINE = Pattern.compile("(.+?)\\s+# on (.+)");
+    private static final String VERSION = "Version of [^:]+: (\\S+)";
     private static final Pattern NODE = Pattern.compile("node(\\d)");
     private static final Pattern ADDRESS = Pattern.compile("10\\.0\\.0\\.1(\\d)");
 
@@ -58,7 +62,7 @@ final class ReadmeClusterIT {
         for (int node : SystemdMachines.ALL) {
             machines.copy(node, ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling(".")));
         }
-        String readme = ADDRESS.matcher(Files.readString(Path.of("..", "README.md")))
+        String readme = ADDRESS.matcher(Files.readString(README))
                 .replaceAll(address -> network.address(Integer.parseInt(address.group(1))));
         TutorialPage.Step step = TutorialPage.steps(readme).get(0);
         StringBuilder transcript = new StringBuilder();
@@ -81,11 +85,21 @@ final class ReadmeClusterIT {
                 transcript.append(output);
             }
         }
-        List<String> expected =
-                step.expected().stream().filter(STABLE_LINE.asMatchPredicate()).toList();
-        assertFalse(expected.isEmpty(), "the README shows the status");
-        assertEquals(
-                expected, output.lines().filter(STABLE_LINE.asMatchPredicate()).toList());
+        if ("write".equals(System.getProperty("trestle.golden"))) {
+            recordStatus(output);
+        } else {
+            List<String> expected = step.expected().stream()
+                    .filter(STABLE_LINE.asMatchPredicate())
+                    .toList();
+            assertFalse(expected.isEmpty(), "the README shows the status");
+            assertEquals(
+                    expected,
+                    output.lines().filter(STABLE_LINE.asMatchPredicate()).toList());
+            assertEquals(
+                    find(VERSION, output).group(1),
+                    find(VERSION, readme).group(1),
+                    "the README's status is of another version; record it with -Dtrestle.golden=write");
+        }
 
         String domain = find("Domain\\s*: (\\S+)", transcript).group(1);
 
@@ -94,6 +108,16 @@ final class ReadmeClusterIT {
         String bridge = find("Callbridge\\s*: (\\S+)", transcript).group(1) + "." + domain;
         exchangeStanzas(alice, bridge, find("Secret\\s*: (\\S+)", transcript).group(1));
         relayPackets(alice);
+    }
+
+    private void recordStatus(String output) throws IOException {
+        String status = output.stripTrailing();
+        for (int node : SystemdMachines.ALL) {
+            status = status.replace(network.address(node) + ":", "10.0.0.1" + node + ":");
+        }
+        String readme = Files.readString(README);
+        Matcher sample = find("(?s)```text\n(.*?)\n```", readme);
+        Files.writeString(README, readme.substring(0, sample.start(1)) + status + readme.substring(sample.end(1)));
     }
 
     private void exchangeStanzas(TestClient alice, String bridge, String secret) throws Exception {

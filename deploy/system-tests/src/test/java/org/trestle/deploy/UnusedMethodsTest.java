@@ -29,7 +29,7 @@ import org.trestle.testing.Repository;
 @Tag("slow")
 @Tag("selection")
 final class UnusedMethodsTest {
-    private static final Set<String> IMPLICIT = Set.of("<init>", "<clinit>", "main", "values", "valueOf");
+    private static final Set<String> IMPLICIT = Set.of("<init>", "<clinit>", "main", "premain", "values", "valueOf");
 
     private final Map<String, ClassUsage> classes = new HashMap<>();
 

@@ -18,6 +18,11 @@ public final class ResultUnits {
     public static final String WRITTEN_BYTES = "only archived messages, bytes written per message and node";
     public static final String ROOM_CREATION = "CPU time of creating one relative to joining one";
     public static final String STORM = "seconds until all are back";
+    public static final String BRIDGE_PAUSE = "a bridge's pause in seconds";
+    public static final String USER_PAUSE = "a user's pause in seconds";
+    public static final String RELATIVE_CPU = "relative CPU time";
+    public static final String LOST = "messages lost";
+    public static final String REPEATED = "messages repeated";
     public static final String LARGE_ROOM = "CPU µs/delivered message";
     public static final String EDGE = "CPU µs/message in the edge";
     public static final String RELAY = "CPU µs/packet";

@@ -1,6 +1,7 @@
 package org.trestle.deploy.bench;
 
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -35,6 +36,13 @@ public final class Results {
             return runs.isEmpty() ? null : runs.get(runs.size() / 2);
         }
 
+        /** Returns the range, number and sum of the server's results. */
+        public DoubleSummaryStatistics statistics(String server) {
+            return samples.getOrDefault(server, List.of()).stream()
+                    .mapToDouble(Workload.Sample::value)
+                    .summaryStatistics();
+        }
+
         private Row(String title, String unit, List<PerformanceTarget> targets) {
             this(title, unit, targets, new LinkedHashMap<>(), new LinkedHashMap<>());
         }
@@ -54,7 +62,7 @@ public final class Results {
     }
 
     /** The name under which {@link #note} records the number of benchmark rounds. */
-    static final String ROUNDS = "rounds";
+    public static final String ROUNDS = "rounds";
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
 
@@ -123,12 +131,22 @@ public final class Results {
         }
     }
 
+    /** Adds a result that was computed from the measurements of several servers. */
+    public void add(String column, String title, String unit, Workload.Sample sample) {
+        addServer(column, "");
+        row(title, unit, List.of()).add(column, sample);
+    }
+
+    public void fail(String column, String title, String unit, String reason) {
+        row(title, unit, List.of()).failures().put(column, reason);
+    }
+
     void failed(BenchmarkServer server, Workload<?> workload, String reason) {
         addServer(server.name(), server.version());
         row(workload.title(), workload.unit(), workload.targets()).failures().put(server.name(), reason);
     }
 
-    void addServer(String server, String version) {
+    public void addServer(String server, String version) {
         servers.putIfAbsent(server, version);
     }
 
@@ -149,6 +167,10 @@ public final class Results {
     public String heading(String server) {
         String version = servers.getOrDefault(server, "");
         return server.endsWith(" " + version) ? server : (server + " " + version).strip();
+    }
+
+    public String version(String server) {
+        return servers.getOrDefault(server, "");
     }
 
     Map<String, String> versions() {

@@ -22,18 +22,23 @@ public final class NodeConsoleSocketClient {
 
     /** Runs a command. Throws if no node with this data directory answers. */
     public static Answer execute(Path directory, String... words) throws IOException {
+        return execute("xmpp", directory, words);
+    }
+
+    /** Runs a command of another program than {@code xmpp}. */
+    public static Answer execute(String program, Path directory, String... words) throws IOException {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));
-            send(channel, words);
+            send(channel, program, words);
             return receive(channel);
         }
     }
 
-    private static void send(SocketChannel channel, String... words) throws IOException {
+    private static void send(SocketChannel channel, String program, String... words) throws IOException {
         ByteArrayOutputStream frame = new ByteArrayOutputStream();
         DataOutputStream parts = new DataOutputStream(frame);
         parts.writeInt(words.length + 2);
-        part(parts, "xmpp");
+        part(parts, program);
         part(parts, "/");
         for (String word : words) {
             part(parts, word);

@@ -6,6 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
 /** Sends messages in many conversations, which take turns, either as fast as the server allows or at a fixed rate. */
@@ -64,17 +67,33 @@ public final class TrafficDriver {
         generator.run(() -> sendDue(generation, System.nanoTime(), () -> 1.0 / messagesPerSecond));
     }
 
+    /** Sends exactly this many messages at random times of the next second. Completes when the last one was due. */
+    public CompletableFuture<Void> sendWithinASecond(int messages) {
+        CompletableFuture<Void> sent = new CompletableFuture<>();
+        long second = TimeUnit.SECONDS.toNanos(1);
+        ThreadLocalRandom.current().longs(messages, 0, second).forEach(delay -> {
+            long due = System.nanoTime() + delay;
+            generator.schedule(() -> sendOrQueue(due), delay);
+        });
+        generator.schedule(() -> sent.complete(null), second);
+        return sent;
+    }
+
+    private void sendOrQueue(long due) {
+        if (idle.isEmpty()) {
+            overdue.add(due);
+        } else {
+            send(due);
+        }
+    }
+
     private void sendDue(int startedIn, long firstDue, DoubleSupplier intervalSeconds) {
         if (startedIn != generation) {
             return;
         }
         long due = firstDue;
         for (long now = System.nanoTime(); due <= now; due += (long) (intervalSeconds.getAsDouble() * 1e9)) {
-            if (idle.isEmpty()) {
-                overdue.add(due);
-            } else {
-                send(due);
-            }
+            sendOrQueue(due);
         }
         long nextDue = due;
         generator.schedule(() -> sendDue(startedIn, nextDue, intervalSeconds), nextDue - System.nanoTime());
@@ -119,11 +138,22 @@ public final class TrafficDriver {
         return generator.call(() -> delays.percentile(quantile));
     }
 
+    /** Keeps {@code messages} in flight until {@code total} have been delivered, and then drains them. */
+    public void warmUp(int messages, int total) throws IOException {
+        saturate(messages);
+        generator.awaitCondition(() -> delivered >= total, "the warm-up");
+        drain();
+    }
+
+    public void awaitDeliveries() throws IOException {
+        generator.awaitCondition(() -> inFlight == 0, "messages that were never delivered");
+    }
+
     /** Stops sending, and verifies that every message has been delivered and acknowledged. */
     public void drain() throws IOException {
         stop();
         generator.run(overdue::clear);
-        generator.awaitCondition(() -> inFlight == 0, "messages that were never delivered");
+        awaitDeliveries();
         generator.awaitAcknowledgements();
     }
 

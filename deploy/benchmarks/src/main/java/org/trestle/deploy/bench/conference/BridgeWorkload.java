@@ -21,7 +21,6 @@ import org.trestle.deploy.bench.client.MessageTracker;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
-import org.trestle.deploy.bench.client.XmlTextSearch;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
@@ -89,10 +88,10 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
             generator.run(() -> trackers.forEach((client, tracker) -> client.onStanza(tracker.recipient(0))));
             addLoads("", FocusComponent.connect(generator, server, 1, server.components()), server.processes());
             if (server instanceof TrestleXmppServer cluster && server.name().equals(TrestleXmppServer.THREE_NODES)) {
-                connector = cluster.startConnector(2);
+                connector = cluster.startConnector(2, 0);
                 List<Long> processes = new ArrayList<>(server.processes());
                 processes.addAll(connector.ids());
-                FocusComponent bridge = FocusComponent.connect(generator, server, 2, TrestleXmppServer.CONNECTOR);
+                FocusComponent bridge = FocusComponent.connect(generator, server, 2, cluster.connector());
                 addLoads(THROUGH_CONNECTOR, bridge, processes);
             }
             for (Load load : loads) {
@@ -106,9 +105,7 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
             addLoad(
                     path + ResultUnits.BRIDGE_MESSAGE,
                     processes,
-                    client -> number -> bridge.send("<message from='" + bridge.jid() + "' to='" + client.jid()
-                            + "' id='m" + number + "'><body>Participant 17 has started to share a screen. "
-                            + XmlTextSearch.marker(number) + "</body></message>"));
+                    client -> number -> bridge.send(MeetingStanzas.focusMessage(bridge.jid(), client.jid(), number)));
             addLoad(
                     path + ResultUnits.BRIDGE_REQUEST,
                     processes,

@@ -4,7 +4,7 @@ import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.XmlTextSearch;
 
 /** The stanzas of a meeting's participants, modeled on those of Jitsi Meet. Each carries a sequence number. */
-final class MeetingStanzas {
+public final class MeetingStanzas {
     private static final int PRESENCE_PAYLOAD_BYTES = 2000;
     private static final String PRESENCE_PAYLOAD = presencePayload();
 
@@ -48,7 +48,13 @@ final class MeetingStanzas {
         return "<status>" + XmlTextSearch.marker(sequence) + "</status>";
     }
 
-    static String focusRequest(String focus, String room, long sequence) {
+    public static String focusMessage(String focus, String to, long sequence) {
+        return "<message from='" + focus + "' to='" + to + "' id='m" + sequence
+                + "'><body>Participant 17 has started to share a screen. " + XmlTextSearch.marker(sequence)
+                + "</body></message>";
+    }
+
+    public static String focusRequest(String focus, String room, long sequence) {
         return "<iq xmlns='jabber:client' type='set' id='f" + sequence + "' to='" + focus
                 + "'><conference xmlns='http://jitsi.org/protocol/focus' room='" + room + "'>"
                 + XmlTextSearch.marker(sequence) + "</conference></iq>";

@@ -14,6 +14,8 @@ import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.conference.ConferenceBench;
 import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
+import org.trestle.deploy.bench.paired.PairedBench;
+import org.trestle.deploy.bench.pause.PauseWorkload;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.stress.StressBench;
@@ -30,9 +32,10 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the table in README.md.
-              --only LIST        workloads, separated by commas: failover, chat, meetings, bridge, office, regressions, stress, relay (default all)
-              --baseline DIR     also measure the regressions and the relay on the distribution of an earlier release
-              --baseline-name N  the version of that release, for the heading of its column
+              --only LIST        workloads, separated by commas: pauses, paired, failover, chat, meetings, bridge, office, regressions, stress, relay (default all)
+              --baseline DIR     the distribution of an earlier release, for paired, regressions and relay
+              --baseline-name N  the heading of its column (default its version)
+              --samples N        take this many samples instead of the published number; the pages state it
               --trial DIR        check the setup with tiny sizes, and write the pages to DIR instead of the checkout
               --redraw           regenerate the pages from the result files without measuring
             """;
@@ -40,7 +43,7 @@ public final class PublishedBench {
     /** The sizes and durations of a trial. They precede the published ones, and the first value of an option counts. */
     private static final String TRIAL =
             "--accounts 20 --department 10 --storm-sessions 50 --chat-clients 20 --bridge-clients 10 --meetings 4"
-                    + " --warm-up 2 --minute 1 --seconds 1 --samples 1";
+                    + " --warm-up 2 --warm-stanzas 30 --minute 1 --seconds 1 --samples 1";
 
     /** The sessions whose failover time is measured. They are so few that the time is mostly that of detecting the crash. */
     private static final int FAILOVER_SESSIONS = 100;
@@ -55,6 +58,7 @@ public final class PublishedBench {
     private final String baselineName;
     private final String trial;
     private final boolean redraw;
+    private final int samples;
 
     private PublishedBench(Path distribution, Path scratch, BenchmarkArguments arguments) {
         this.distribution = distribution;
@@ -65,7 +69,11 @@ public final class PublishedBench {
                         .map(PublishedWorkload::id)
                         .toArray(String[]::new));
         baseline = arguments.text("--baseline", "");
-        baselineName = "Trestle " + arguments.text("--baseline-name", "baseline");
+        baselineName = "Trestle "
+                + arguments.text(
+                        "--baseline-name",
+                        BuildInfo.read(Path.of(baseline, "lib")).version());
+        samples = arguments.number("--samples", 0, 0);
         trial = arguments.text("--trial", "");
         redraw = arguments.flag("--redraw");
         arguments.requireConsumed();
@@ -105,7 +113,10 @@ public final class PublishedBench {
         }
         boolean succeeded = true;
         for (PublishedWorkload workload : PublishedWorkload.values()) {
-            if (only.contains(workload.id())) {
+            if (workload == PublishedWorkload.PAIRED && baseline.isEmpty() && only.contains(workload.id())) {
+                System.out.println("bench: paired is not measured, because it needs --baseline");
+                succeeded &= only.size() == PublishedWorkload.values().length;
+            } else if (only.contains(workload.id())) {
                 succeeded &= publish(workload, commit, checkout);
             }
         }
@@ -116,9 +127,20 @@ public final class PublishedBench {
     private boolean publish(PublishedWorkload workload, String commit, Path checkout) throws IOException {
         System.out.println("\n" + workload.title + ", commit " + commit);
         String loadBefore = HostDescription.loadAverage();
-        Results results = measure(workload).withoutTargets();
+        Results results;
+        try {
+            results = measure(workload).withoutTargets();
+        } catch (IOException failed) {
+            System.out.println("bench: " + failed.getMessage() + "; the earlier results of " + workload.id() + " stay");
+            return false;
+        }
         results.note("commit", commit);
-        results.note("host", HostDescription.describe() + ", Java " + javaVersion());
+        results.note(
+                "host",
+                HostDescription.describe() + ", Java "
+                        + (workload == PublishedWorkload.PAIRED
+                                ? Integer.toString(Runtime.version().feature())
+                                : javaVersion()));
         results.note("load", loadBefore + " before and " + HostDescription.loadAverage() + " after");
         if (results.servers().contains(baselineName)) {
             results.note(BASELINE, baselineName);
@@ -138,6 +160,18 @@ public final class PublishedBench {
         List<String> options = new ArrayList<>(List.of(workload.options.split(" ")));
         if (!trial.isEmpty()) {
             options.addAll(0, List.of(TRIAL.split(" ")));
+        }
+        if (samples > 0) {
+            options.addAll(0, List.of("--samples", Integer.toString(samples)));
+        }
+        if (workload == PublishedWorkload.PAUSES) {
+            return PauseWorkload.measure(
+                    distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));
+        }
+        if (workload == PublishedWorkload.PAIRED) {
+            options.addAll(List.of("--baseline", baseline));
+            return PairedBench.plan(distribution, scratch, new BenchmarkArguments(options))
+                    .run();
         }
         Map<String, Path> releases = baseline.isEmpty()
                 ? Map.of()
@@ -188,13 +222,14 @@ public final class PublishedBench {
 
     static Path copyPages(Path checkout, Path directory) throws IOException {
         Files.createDirectories(directory.resolve(PublishedPages.RESULTS));
-        List<String> files = new ArrayList<>(List.of(PublishedPages.README));
+        List<String> files = new ArrayList<>(List.of(PublishedPages.README, PublishedPages.PROFILE));
         for (PublishedWorkload workload : PublishedWorkload.values()) {
             if (Files.exists(checkout.resolve(PublishedPages.resultFile(workload)))) {
                 files.add(PublishedPages.resultFile(workload));
             }
         }
         for (String file : files) {
+            Files.createDirectories(directory.resolve(file).getParent());
             Files.writeString(directory.resolve(file), Files.readString(checkout.resolve(file)));
         }
         return directory;

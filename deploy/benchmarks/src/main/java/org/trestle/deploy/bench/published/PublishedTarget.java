@@ -14,12 +14,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.OptionalDouble;
+import java.util.stream.DoubleStream;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.server.EjabberdCluster;
 
-/** The performance targets that the result page shows as met, missed or not measured. */
+/** The performance targets that the profile shows as met, missed or not measured. */
 enum PublishedTarget {
     MEETINGS_SATURATED(
             "Meetings at saturation, CPU per stanza",
@@ -88,6 +89,13 @@ enum PublishedTarget {
             1000,
             Reference.BYTES,
             "disk-writes"),
+    PAIRED(
+            "Chat, rooms and bridges, CPU per stanza of the worst load",
+            PublishedWorkload.PAIRED,
+            ResultUnits.RELATIVE_CPU,
+            1.05,
+            Reference.PAIRED_BASELINE,
+            "the-previous-release"),
     LARGE_ROOM(
             "Large room, CPU per delivery",
             REGRESSIONS,
@@ -133,13 +141,19 @@ enum PublishedTarget {
     THROUGHPUT_LOSS("Overload, throughput", STRESS, ResultUnits.THROUGHPUT_LOSS, 20, Reference.BELOW_PEAK, "overload"),
     MISSING_ALARM("Overload, the alarm", STRESS, ResultUnits.MISSING_ALARM, 0, Reference.MISSING, "overload"),
     LOOPS_INCIDENTS(
-            "16 event loops after a start", STRESS, ResultUnits.LOOPS_INCIDENTS, 0, Reference.INCIDENTS, "many-cores");
+            "16 event loops after a start, whatever the delay",
+            STRESS,
+            ResultUnits.LOOPS_INCIDENTS,
+            0,
+            Reference.INCIDENTS,
+            "many-cores");
 
     /** What a limit refers to. Trestle's result is divided by the best result of the servers that a reference names. */
     private enum Reference {
         BEST_PEER(" × the best single-node peer"),
         PEER_CLUSTER(" × the ejabberd cluster"),
         BASELINE(" × the previous release"),
+        PAIRED_BASELINE(" × the previous release"),
         STEADY_COST(" × the steady cost"),
         JOIN(" × a join"),
         REFUSALS(" refused stanzas"),
@@ -190,7 +204,7 @@ enum PublishedTarget {
     /** Returns this target's row of the Markdown table. */
     String row(Results results) {
         OptionalDouble measured = measure(results);
-        String start = "| " + label + " | "
+        String start = "| " + label + " | " + results.version(PublishedPages.trestle(results)) + " | "
                 + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + reference.suffix + " | ";
         if (measured.isEmpty()) {
             return start + " | not measured |\n";
@@ -200,7 +214,7 @@ enum PublishedTarget {
                 + (reference.suffix.contains("×")
                         ? Results.number(value) + " ×"
                         : String.format(Locale.ROOT, "%.0f", value))
-                + " | " + (value <= limit ? "met" : "**missed**: [what limits it](profile.md#" + section + ")")
+                + " | " + (value <= limit ? "met" : "**missed**: [what limits it](#" + section + ")")
                 + " |\n";
     }
 
@@ -218,11 +232,11 @@ enum PublishedTarget {
     }
 
     private OptionalDouble value(Results results, String server) {
-        return results.rows().stream()
+        DoubleStream values = results.rows().stream()
                 .filter(row -> row.unit().equals(unit))
                 .map(row -> row.median(server))
                 .filter(Objects::nonNull)
-                .mapToDouble(Workload.Sample::value)
-                .findFirst();
+                .mapToDouble(Workload.Sample::value);
+        return this == PAIRED ? values.max() : values.findFirst();
     }
 }

@@ -3,10 +3,15 @@ package org.trestle.deploy.bench.published;
 import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.ResultUnits;
+import org.trestle.deploy.bench.paired.PairedBench;
+import org.trestle.deploy.bench.pause.PauseWorkload;
 import org.trestle.deploy.bench.stress.StressBench;
 
 /** The workloads whose results are published, in the order in which they run. */
 enum PublishedWorkload {
+    PAUSES("Pauses", "--samples 3", PauseWorkload.CONDITIONS),
+    /** This workload needs {@code --baseline}. */
+    PAIRED("The previous release", "--rate 50 --seconds 12 --samples 3", PairedBench.CONDITIONS),
     FAILOVER(
             "Failover",
             "--only storm --servers trestle,ejabberd-cluster --storm-sessions 5000 --samples 5",

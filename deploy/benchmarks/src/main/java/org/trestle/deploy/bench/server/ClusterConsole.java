@@ -20,7 +20,13 @@ public record ClusterConsole(List<Path> directories) {
 
     /** Returns the output of a command. Throws if the command fails. */
     public String run(int member, String... words) throws IOException {
-        NodeConsoleSocketClient.Answer answer = NodeConsoleSocketClient.execute(directories.get(member), words);
+        return run("xmpp", member, words);
+    }
+
+    /** Runs a command of another program than {@code xmpp}. */
+    public String run(String program, int member, String... words) throws IOException {
+        NodeConsoleSocketClient.Answer answer =
+                NodeConsoleSocketClient.execute(program, directories.get(member), words);
         if (!answer.success()) {
             throw new IOException(
                     directories.get(member) + ": " + String.join(" ", words) + " failed: " + answer.text());

@@ -25,8 +25,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     public static final String THREE_NODES = "Trestle, three nodes";
 
-    /** Where a connector accepts components by default. */
-    public static final InetSocketAddress CONNECTOR = new InetSocketAddress("127.0.0.1", 5347);
+    private static final int CONNECTOR = 5347;
 
     private static final int CLIENTS = 25222;
     private static final int COMPONENTS = 25223;
@@ -172,7 +171,16 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         nodes.get(node).start(program, directory.resolve("log" + node));
     }
 
-    /** Sets variables for each node. A value is appended to one that this process has. */
+    /** Sends SIGKILL to a node if it still runs, and starts it again with its data. */
+    public void restart(int node) throws IOException {
+        nodes.get(node).kill();
+        Files.deleteIfExists(data(node).resolve("admin.sock"));
+        launch(node);
+        nodes.get(node).awaitPort(new InetSocketAddress(settings.host(node), COMPONENTS));
+        nodes.get(node).awaitFile(data(node).resolve("admin.sock"));
+    }
+
+    /** Sets variables for each node, and for a connector that prefers it. A value is appended to one that this process has. */
     public void addEnvironment(IntFunction<Map<String, String>> variables) {
         environment = variables;
     }
@@ -199,17 +207,35 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         return distribution;
     }
 
-    /** Starts a connector for a component, and waits until it listens at {@link #CONNECTOR}. The caller stops it. */
-    public ServerProcess startConnector(int component) throws IOException {
+    /** Returns the address at which this cluster's connector accepts components. */
+    public InetSocketAddress connector() {
+        return new InetSocketAddress(settings.host(0), CONNECTOR);
+    }
+
+    public Path connectorLog() {
+        return directory.resolve("connector/log");
+    }
+
+    /** Starts a connector for a component, and waits until it listens. The caller stops it. */
+    public ServerProcess startConnector(int component, int preferredNode) throws IOException {
         Path home = ServerProcess.recreateDirectory(directory.resolve("connector"));
         String config = home.resolve("connector.conf").toString();
         runTrestle("connector", "init", "bridge" + component, "--output", config);
+        List<String> addresses = IntStream.range(0, nodes.size())
+                .mapToObj(i -> '"' + settings.host((preferredNode + i) % nodes.size()) + ":" + COMPONENTS + '"')
+                .toList();
+        Files.writeString(
+                Path.of(config),
+                Files.readString(Path.of(config))
+                        .replaceFirst(
+                                "(?m)^ *nodes = .*",
+                                "nodes = " + addresses + ", listen = [\"" + settings.host(0) + "\"]"));
         ServerProcess connector = new ServerProcess();
-        connector.start(
-                new ProcessBuilder(distribution.resolve("bin/trestle").toString(), "connector", "--config", config)
-                        .directory(home.toFile()),
-                home.resolve("log"));
-        connector.awaitPort(CONNECTOR);
+        ProcessBuilder program =
+                new ProcessBuilder(distribution.resolve("bin/trestle").toString(), "connector", "--config", config);
+        program.environment().putAll(environment.apply(preferredNode));
+        connector.start(program.directory(home.toFile()), connectorLog());
+        connector.awaitPort(connector());
         return connector;
     }
 
