@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Priority;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -35,16 +36,10 @@ import org.trestle.xmpp.stream.StreamError;
  */
 public final class FailoverCoordinator implements ClusterSessionDirectory.Listener {
     /**
-     * How long the standby node waits for the client of a failed node to resume its session, before it adopts the
-     * session itself. Meanwhile, stanzas for the session are buffered on their senders' nodes.
-     */
-    private static final Duration ADOPTION_DELAY = Duration.ofSeconds(10);
-
-    /**
      * How long after a sender's move its previous node may release stanzas for a session that fails over. The recipient's
-     * node must be declared lost, and the session then waits for up to {@link #ADOPTION_DELAY}.
+     * node must be declared lost, and the session then waits for up to {@link AdoptionScheduler#MAX_DELAY}.
      */
-    private static final Duration SENDER_MOVE_WINDOW = ADOPTION_DELAY.plusSeconds(5);
+    private static final Duration SENDER_MOVE_WINDOW = AdoptionScheduler.MAX_DELAY.plusSeconds(5);
 
     private final Cluster cluster;
     private final Sessions sessions;
@@ -53,6 +48,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     private final SessionReplicator replicator;
     private final ReplicaStore store;
     private final SessionMigration migration;
+    private final AdoptionScheduler adoptions;
     private final Supplier<StreamError> fencedError;
     private final List<ListenerRegistration> subscriptions;
 
@@ -87,6 +83,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         this.replicator = replicator;
         this.store = replicator.store();
         this.migration = new SessionMigration(sessions, cluster, endpoints, replicator);
+        this.adoptions = new AdoptionScheduler(timers);
         this.fencedError = fencedError;
         this.sendersMovedUntilNanos = timers.nanos();
         this.subscriptions = List.of(cluster.directory().listen(this), cluster.onServing(this::onServingChanged));
@@ -176,6 +173,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     @Override
     public void moved(Binding before, Binding after) {
         SessionMove move = SessionMove.of(cluster, before);
+        adoptions.moved(before.session());
         if (hasServed) {
             store.moved(before, move);
             store.expect(after, move);
@@ -251,7 +249,8 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     }
 
     private void scheduleAdoption(Binding known) {
-        timers.after(ADOPTION_DELAY, () -> {
+        boolean isService = sessions.priorityOf(SessionMigration.jid(known).bareJid()) == Priority.RESERVED;
+        adoptions.schedule(known.session(), isService, () -> {
             Binding now = waiting(known);
             if (now != null && cluster.bus().loop() instanceof EventLoop loop) {
                 migration.adopt(now, loop);
