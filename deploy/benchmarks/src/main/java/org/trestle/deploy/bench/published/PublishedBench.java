@@ -18,6 +18,7 @@ import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.pause.PauseWorkload;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.stress.NeighborBench;
 import org.trestle.deploy.bench.stress.StressBench;
 import org.trestle.deploy.bench.turn.TurnBench;
 import org.trestle.deploy.bench.xmpp.EdgeCostWorkload;
@@ -32,7 +33,7 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the table in README.md.
-              --only LIST        workloads, separated by commas: pauses, paired, failover, chat, meetings, bridge, office, regressions, stress, relay (default all)
+              --only LIST        workloads, separated by commas: pauses, paired, failover, chat, meetings, bridge, office, regressions, stress, neighbor, relay (default all)
               --baseline DIR     the distribution of an earlier release, for paired, regressions and relay
               --baseline-name N  the heading of its column (default its version)
               --samples N        take this many samples instead of the published number; the pages state it
@@ -180,6 +181,9 @@ public final class PublishedBench {
             BenchmarkArguments relay = new BenchmarkArguments(options);
             return TurnBench.measureSinglePackets(
                     distribution, releases, scratch, relay.number("--seconds", 1, 1), relay.number("--samples", 1, 1));
+        }
+        if (workload == PublishedWorkload.NEIGHBOR) {
+            return NeighborBench.measure(distribution, scratch, new BenchmarkArguments(options));
         }
         if (workload == PublishedWorkload.STRESS) {
             return StressBench.plan(distribution, scratch, new BenchmarkArguments(options))

@@ -4,6 +4,7 @@ import static org.trestle.deploy.bench.published.PublishedWorkload.BRIDGE;
 import static org.trestle.deploy.bench.published.PublishedWorkload.CHAT;
 import static org.trestle.deploy.bench.published.PublishedWorkload.FAILOVER;
 import static org.trestle.deploy.bench.published.PublishedWorkload.MEETINGS;
+import static org.trestle.deploy.bench.published.PublishedWorkload.NEIGHBOR;
 import static org.trestle.deploy.bench.published.PublishedWorkload.OFFICE;
 import static org.trestle.deploy.bench.published.PublishedWorkload.REGRESSIONS;
 import static org.trestle.deploy.bench.published.PublishedWorkload.RELAY;
@@ -19,6 +20,7 @@ import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.server.EjabberdCluster;
+import org.trestle.deploy.bench.stress.NeighborWorkload;
 
 /** The performance targets that the profile shows as met, missed or not measured. */
 enum PublishedTarget {
@@ -140,6 +142,15 @@ enum PublishedTarget {
     JOIN_PROBE("Overload, p99 of a join", STRESS, ResultUnits.JOIN_PROBE, 1000, Reference.MILLIS, "overload"),
     THROUGHPUT_LOSS("Overload, throughput", STRESS, ResultUnits.THROUGHPUT_LOSS, 20, Reference.BELOW_PEAK, "overload"),
     MISSING_ALARM("Overload, the alarm", STRESS, ResultUnits.MISSING_ALARM, 0, Reference.MISSING, "overload"),
+    NEIGHBOR_INCIDENTS(
+            "Busy neighbors", NEIGHBOR, NeighborWorkload.INCIDENTS, 0, Reference.INCIDENTS, "busy-neighbors"),
+    NEIGHBOR_PROBE(
+            "Busy neighbors, p99 of a bridge's request",
+            NEIGHBOR,
+            ResultUnits.BRIDGE_PROBE,
+            250,
+            Reference.MILLIS,
+            "busy-neighbors"),
     LOOPS_INCIDENTS(
             "16 event loops after a start, whatever the delay",
             STRESS,

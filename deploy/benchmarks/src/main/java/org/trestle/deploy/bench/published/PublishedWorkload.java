@@ -5,6 +5,7 @@ import java.util.Locale;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.pause.PauseWorkload;
+import org.trestle.deploy.bench.stress.NeighborBench;
 import org.trestle.deploy.bench.stress.StressBench;
 
 /** The workloads whose results are published, in the order in which they run. */
@@ -54,6 +55,7 @@ enum PublishedWorkload {
             "Slow disks, overload and many event loops",
             "--meetings 100 --warm-up 120 --seconds 60 --samples 3",
             StressBench.CONDITIONS),
+    NEIGHBOR("Busy neighbors", "--warm-up 50 --seconds 30", NeighborBench.CONDITIONS),
     /** This workload is the last one, because it pins the load generator to some of the cores. */
     RELAY(
             "Relay",
