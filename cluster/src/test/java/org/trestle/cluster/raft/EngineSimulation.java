@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.MemberTopology;
@@ -88,19 +90,33 @@ public final class EngineSimulation {
     }
 
     /** Runs the simulation. Returns the failure and the history of events, or an empty string on success. */
-    public static String of(long seed, Path directory) {
-        EngineSimulation life = new EngineSimulation(seed, directory);
+    public static String failure(long seed, Path directory) {
+        EngineSimulation simulation = new EngineSimulation(seed, directory);
+        return simulation.passes() ? "" : String.join("\n  ", simulation.history);
+    }
+
+    /** Runs the simulation, and returns the history of events even on success. */
+    public static String trace(long seed, Path directory) {
+        EngineSimulation simulation = new EngineSimulation(seed, directory);
+        simulation.passes();
+        return String.join("\n  ", simulation.history);
+    }
+
+    private boolean passes() {
         try {
-            life.live();
-            return "";
+            live();
+            note("agreed in term " + term());
+            return true;
         } catch (AssertionError | RuntimeException failure) {
-            String where = java.util.Arrays.stream(failure.getStackTrace())
-                    .takeWhile(frame -> !frame.getMethodName().equals("of"))
+            String where = Arrays.stream(failure.getStackTrace())
+                    .takeWhile(frame -> !frame.getMethodName().equals("passes"))
                     .map(frame -> "\n    at " + frame)
-                    .collect(java.util.stream.Collectors.joining());
-            return failure + where + "\n  " + String.join("\n  ", life.history);
+                    .collect(Collectors.joining());
+            history.add(0, failure + where);
+            note("failed");
+            return false;
         } finally {
-            life.cluster.alive().forEach(life.cluster::kill);
+            cluster.alive().forEach(cluster::kill);
         }
     }
 

@@ -3,15 +3,13 @@ package org.trestle.cluster.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.io.DurableFiles;
 
 /**
  * Runs many seeded simulations of a cluster of real engines. {@code -Dtrestle.seeds=N} sets their number, and
@@ -24,23 +22,27 @@ final class EngineSimulationTest {
 
     @Test
     void aConnectedMajorityServesDespiteLateLostAndDuplicatedResponses() throws Exception {
-        Method life =
-                new SimulatedTime().loadClass(EngineSimulation.class.getName()).getMethod("of", long.class, Path.class);
+        EngineCampaign campaign = new EngineCampaign();
         List<String> failures = new ArrayList<>();
         for (long seed = FIRST;
                 seed < FIRST + SEEDS && failures.size() < Integer.getInteger("trestle.failures", 5);
                 seed++) {
-            Path directory = directory();
-            try {
-                String failure = (String) life.invoke(null, seed, directory);
-                if (!failure.isEmpty()) {
-                    failures.add("-Dtrestle.seed=" + seed + " -Dtrestle.seeds=1: " + failure);
-                }
-            } finally {
-                delete(directory);
+            String failure = campaign.failure(seed);
+            if (!failure.isEmpty()) {
+                failures.add("deploy/simulate raft " + seed + " 1: " + failure);
             }
         }
         assertEquals("", String.join("\n", failures));
+    }
+
+    /** Each campaign loads the classes again, which gives them other identities. */
+    @Test
+    void aSeedReplaysExactly() throws Exception {
+        EngineCampaign first = new EngineCampaign();
+        EngineCampaign second = new EngineCampaign();
+        for (long seed = FIRST; seed < FIRST + 6; seed++) {
+            assertEquals(first.trace(seed), second.trace(seed));
+        }
     }
 
     @Test
@@ -52,7 +54,7 @@ final class EngineSimulationTest {
                     .getMethod("run", long.class, Path.class)
                     .invoke(null, FIRST, directory);
         } finally {
-            delete(directory);
+            DurableFiles.deleteTree(directory);
         }
     }
 
@@ -62,12 +64,5 @@ final class EngineSimulationTest {
         return Files.isWritable(memory)
                 ? Files.createTempDirectory(memory, "trestle-")
                 : Files.createTempDirectory("trestle-");
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder())
-                    .forEach(file -> file.toFile().delete());
-        }
     }
 }

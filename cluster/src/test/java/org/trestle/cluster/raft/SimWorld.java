@@ -10,6 +10,8 @@ import org.trestle.cluster.sim.SimProcess;
 final class SimWorld {
     static SimTimers timers = new SimTimers();
     static Random random = new Random(0);
+    /** Stands for the identity hash code of a class; see {@link SimObjects}. */
+    static int classHash;
     /** The process whose threads are being created. */
     static @Nullable SimProcess process;
 
@@ -35,5 +37,6 @@ final class SimWorld {
         busy(0, Duration.ZERO);
         timers = new SimTimers();
         random = new Random(seed);
+        classHash = new Random(seed).nextInt();
     }
 }

@@ -23,6 +23,9 @@ final class SimulatedTime extends RenamingClassLoader {
     }
 
     static Map<String, String> replacements(String className) {
+        if (className.endsWith(".DefaultRaftMember")) {
+            return Map.of("java/util/Objects", OURS + "SimObjects");
+        }
         if (className.startsWith("io.atomix.protocols.raft.")
                 || className.endsWith(".WallClockTimestamp")
                 || className.endsWith(".LightweightHeartbeats")) {
