@@ -77,6 +77,8 @@ final class AtomixLog implements ReplicatedLog {
     private final AtomixLogReaderRegistry readers;
     private final RaftRolePeriodicTasks maintenance;
     private final AppendHandler appends;
+    private final ConfigurationHandler configurations;
+    private final CandidateTimer candidateTimer;
     private final HistoryGuard history;
     private final LeadershipAvoidance avoidance;
     private final LeadershipTransfer leadershipTransfer;
@@ -146,7 +148,14 @@ final class AtomixLog implements ReplicatedLog {
         avoidance = new LeadershipAvoidance(
                 settings.tuning().election(), () -> topology.rank(self) == MemberTopology.LeaderRank.WITNESS);
         raft = RaftContextFactory.context(
-                settings, self, new RaftProtocolAdapter(this::send), type, topology, this::committed, this::applying);
+                settings,
+                self,
+                new RaftProtocolAdapter(this::send),
+                type,
+                topology,
+                this::beforeCommit,
+                this::committed,
+                this::applying);
         flusher = CachingRaftLog.flusherOf(raft);
         commitNotifier = new CommitNotifier(raft, entries, timers);
         LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
@@ -163,6 +172,8 @@ final class AtomixLog implements ReplicatedLog {
         RaftSafetyGuards guards = new RaftSafetyGuards(raft);
         history = new HistoryGuard(raft, settings, guards, backoff, this::changed);
         readers = new AtomixLogReaderRegistry(raft);
+        configurations = new ConfigurationHandler(raft, guards, readers);
+        candidateTimer = new CandidateTimer(raft, link, maintenance.election());
         appends = new AppendHandler(
                 new AppendHandler.Dependencies(raft, guards, clock, () -> leaderHeard(loss), readers), timers);
         preference = new LeaderPreference(raft, topology, clock, lightweightHeartbeats);
@@ -174,6 +185,7 @@ final class AtomixLog implements ReplicatedLog {
                 raft,
                 new RaftMessageDispatcher.Dependencies(
                         appends,
+                        configurations,
                         commitNotifier,
                         preVotes,
                         leadershipTransfer,
@@ -353,6 +365,10 @@ final class AtomixLog implements ReplicatedLog {
         commitNotifier.notifyFollowers();
     }
 
+    private void beforeCommit(long index) {
+        configurations.beforeCommit(index);
+    }
+
     private void applying(Indexed<? extends RaftLogEntry> entry) {
         history.committed(entry);
     }
@@ -369,6 +385,7 @@ final class AtomixLog implements ReplicatedLog {
 
     private void roleChanged(RaftServer.Role role) {
         history.roleChanged(role);
+        candidateTimer.roleChanged();
         if (role == RaftServer.Role.LEADER) {
             handler.becameLeader();
         } else {

@@ -55,10 +55,10 @@ final class ElectionBackoff {
     }
 
     /**
-     * Returns the timeout of pre-vote and vote requests, which equals the longest possible election timeout. A shorter
+     * Returns the timeout of pre-vote requests, which equals the longest possible election timeout. A shorter
      * one would have no benefit, because a response is useful until the next election starts.
      */
-    Duration voteTimeout() {
+    Duration preVoteTimeout() {
         return tuning.election().multipliedBy(MAX_FACTOR);
     }
 

@@ -351,12 +351,26 @@ final class HistoryGuard {
         }
         return refresh(member).thenCompose(refreshed -> {
             if (raft.getTerm() != term || !hasAllCommittedBy(member)) {
+                raft.getThreadContext().execute(() -> stepDownIfReplaced(member));
                 return CompletableFuture.failedFuture(new PeerException(
                         PeerException.Kind.UNREACHABLE, "the member has committed entries that this node lacks"));
             }
             admittedInTerm.put(member, term);
             return send(member, request);
         });
+    }
+
+    /** A leader normally learns of a later term from a response, but its requests to this member are withheld. */
+    private void stepDownIfReplaced(MemberId member) {
+        Received known = received.get(member);
+        Span end = known == null ? null : known.history().latest();
+        if (end != null
+                && end.term() > raft.getTerm()
+                && raft.getRole() == RaftServer.Role.LEADER
+                && !hasDiverged(MemberIds.node(member))) {
+            raft.setTerm(end.term());
+            raft.transition(RaftServer.Role.FOLLOWER);
+        }
     }
 
     private boolean hasAllCommittedBy(MemberId member) {

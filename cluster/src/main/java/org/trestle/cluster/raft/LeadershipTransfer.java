@@ -34,6 +34,12 @@ final class LeadershipTransfer {
     /** The response of a node that declines to become the next leader because it is a witness or is about to stop. */
     static final String DECLINED = "aside";
 
+    /**
+     * The note in the vote requests of a successor, which voters grant although they have just heard the leader. {@link #RELEASE} is not
+     * enough, because it can overtake the leader's last heartbeat. Releases before 1.3 ignore the note.
+     */
+    static final long SUCCESSOR = 1;
+
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -231,6 +237,7 @@ final class LeadershipTransfer {
                 return DECLINED;
             }
             raft.setLeader(null);
+            link.standAsSuccessor(term + 1);
             raft.transition(RaftServer.Role.CANDIDATE);
         }
         return "";

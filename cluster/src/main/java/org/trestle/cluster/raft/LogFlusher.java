@@ -141,7 +141,16 @@ final class LogFlusher {
         }
     }
 
-    private boolean needsFlush() {
+    /** Flushes the {@link TermFile}. If that is slow, the first entry of the term does not block the Raft thread as well. */
+void flushTerm(FileChannel file) throws IOException {
+updateAverage(disk.flushTerm(file));
+}
+
+private void updateAverage(long nanos) {
+averageNanos += (nanos - averageNanos) / RecentDurations.SAMPLES;
+}
+
+private boolean needsFlush() {
         return flushedChanges < changes && currentChannel().isOpen();
     }
 
@@ -183,7 +192,7 @@ final class LogFlusher {
 
     private void flushed(long covered, long index, long nanos) {
         durations.add(nanos);
-        averageNanos += (nanos - averageNanos) / RecentDurations.SAMPLES;
+        updateAverage(nanos);
         // If a later flush has finished first, the index may belong to a truncated entry.
         if (covered > flushedChanges) {
             try {

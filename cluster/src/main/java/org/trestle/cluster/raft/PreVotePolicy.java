@@ -14,6 +14,7 @@ import io.atomix.storage.journal.Indexed;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.LogTuning;
 
@@ -44,6 +45,12 @@ final class PreVotePolicy {
      */
     private long candidacyUntil;
 
+    /**
+     * The request that this node has just granted. Others may have asked for pre-votes while it was flushing the term, and would depose
+     * the winner before its first message.
+     */
+    private @Nullable VoteRequest recentVote;
+
     /** @param staleCandidate runs when the leader is gone and a candidate lacks entries that this node has */
     PreVotePolicy(
             RaftContext raft,
@@ -72,7 +79,7 @@ final class PreVotePolicy {
     }
 
     CompletableFuture<PollResponse> poll(PollRequest request, boolean leaderRefused) {
-        if (!isMember(request.candidate())) {
+        if (!isMember(request.candidate()) || hasJustVotedForAnother(request.candidate())) {
             return CompletableFuture.completedFuture(refusePoll());
         }
         if (hasLaterTurn(request)) {
@@ -149,7 +156,11 @@ final class PreVotePolicy {
         return raft.getRaftRole().onPoll(request);
     }
 
-    CompletableFuture<VoteResponse> vote(VoteRequest request) {
+    /** @param isSuccessor whether the leader of the previous term has stepped down in favor of the candidate */
+    CompletableFuture<VoteResponse> vote(VoteRequest request, boolean isSuccessor) {
+        if (isSuccessor && request.term() > raft.getTerm()) {
+            clock.giveUpLeader();
+        }
         boolean led = silence() < raft.getElectionTimeout().toNanos();
         if (led
                 || !isMember(request.candidate())
@@ -164,9 +175,21 @@ final class PreVotePolicy {
         return raft.getRaftRole().onVote(request).thenApply(response -> {
             if (response.voted()) {
                 guards.voted(request.term(), request.candidate());
+                recentVote = request;
+                raft.getThreadContext().schedule(overdueAfter, () -> {
+                    if (recentVote != null && recentVote.term() == request.term()) {
+                        recentVote = null;
+                    }
+                });
             }
             return response;
         });
+    }
+
+    private boolean hasJustVotedForAnother(MemberId candidate) {
+        return recentVote != null
+                && raft.getLeader() == null
+                && !recentVote.candidate().equals(candidate);
     }
 
     private boolean isLeaderGone() {

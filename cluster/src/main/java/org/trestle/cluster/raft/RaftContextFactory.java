@@ -19,6 +19,7 @@ import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.LogException;
@@ -61,6 +62,7 @@ final class RaftContextFactory {
             RaftServerProtocol net,
             AtomixStateMachineType type,
             TopologyView topology,
+            LongConsumer beforeCommit,
             Runnable committed,
             Consumer<Indexed<? extends RaftLogEntry>> onEntry)
             throws LogException {
@@ -96,6 +98,7 @@ final class RaftContextFactory {
 
                         @Override
                         public long setCommitIndex(long index) {
+                            beforeCommit.accept(index);
                             if (index > getCommitIndex() && needsFlushToCommit(this, index)) {
                                 getLogWriter().flush();
                             }
@@ -114,11 +117,11 @@ final class RaftContextFactory {
                 CachingRaftLog.field(RaftContext.class, "threadContext")
                         .set(context, new EventLoopThreadContext(links.loop()));
             }
-            TermFile.set(context, writes);
             CachingRaftLog.set(
                     context,
                     settings,
                     new SnapshotPolicy(path.toFile(), options.segmentBytes(), type.machine()::allowsSnapshot));
+            TermFile.set(context, writes);
             context.getLogWriter().flush(); // New files must be on disk before a term is stored in them.
             ApplyThrottle.set(context, sessions, onEntry);
             context.setElectionTimeout(settings.tuning().election());

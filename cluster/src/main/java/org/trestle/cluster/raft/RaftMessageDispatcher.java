@@ -37,7 +37,7 @@ final class RaftMessageDispatcher {
     /** Asks the leader for the voters in its stored configuration. The response is their IDs, separated by spaces. */
     static final String VOTERS = "voters";
 
-    /** Sent by a node that has just started, or is joining. A leader responds with a heartbeat. */
+    /** Sent by a node that has just started, is joining, or is waiting for votes. A leader responds with a heartbeat. */
     static final String MEMBER_STARTED = "hello";
 
     /** The logger name differs from the class name, so that operators' existing log filters keep working. */
@@ -52,6 +52,7 @@ final class RaftMessageDispatcher {
     /** The objects that {@link RaftMessageDispatcher} needs to handle messages. */
     record Dependencies(
             AppendHandler appends,
+            ConfigurationHandler configurations,
             CommitNotifier commitNotifier,
             PreVotePolicy preVotes,
             LeadershipTransfer leadershipTransfer,
@@ -134,7 +135,8 @@ final class RaftMessageDispatcher {
         RaftMemberContext member = raft.getCluster().getMemberState(from);
         if (member == null
                 && dependencies.replica.retired(MemberIds.node(from))
-                && !(message instanceof LeaveRequest)) {
+                && !(message instanceof LeaveRequest)
+                && dependencies.configurations.isCommitted()) { // Until then, a quorum may need the sender.
             return CompletableFuture.completedFuture(RaftMessageSender.RETIRED);
         }
         if (member != null && member.getFailureCount() > 0) {
@@ -148,19 +150,34 @@ final class RaftMessageDispatcher {
         } else if (message instanceof PollRequest request) {
             return dependencies.preVotes.poll(request, envelope.first() == 1);
         } else if (message instanceof VoteRequest request) {
-            return dependencies.preVotes.vote(request);
+            return dependencies.preVotes.vote(request, envelope.first() == LeadershipTransfer.SUCCESSOR);
         } else if (message instanceof InstallRequest request) {
             dependencies.space.check();
-            dependencies.clock.heardLeader(dependencies.timers.nanos(), 0, envelope.leaseLimit());
+            if (request.term() >= raft.getTerm()) {
+                dependencies.clock.heardLeader(dependencies.timers.nanos(), 0, envelope.leaseLimit());
+            }
+            followLeaderOf(request.term());
             return raft.getRaftRole().onInstall(request);
         } else if (message instanceof ConfigureRequest request) {
-            return raft.getRaftRole().onConfigure(request);
+            followLeaderOf(request.term());
+            return dependencies.configurations.configure(request);
         } else if (message instanceof String controlMessage) {
             return controlMessage(from, controlMessage, envelope.first());
         } else if (message instanceof CommandRequest request) {
             return command(from, request, envelope.first() == BatchSequenceGuard.PIPELINED);
         }
         return member(message);
+    }
+
+    /**
+     * Atomix changes its role only for an append request. After another request of its successor, a leader would adopt the new term, and
+     * append its own entries with it.
+     */
+    private void followLeaderOf(long term) {
+        if (term >= raft.getTerm()
+                && (raft.getRole() == RaftServer.Role.LEADER || raft.getRole() == RaftServer.Role.CANDIDATE)) {
+            raft.transition(RaftServer.Role.FOLLOWER);
+        }
     }
 
     private CompletableFuture<String> controlMessage(MemberId from, String controlMessage, long term) {

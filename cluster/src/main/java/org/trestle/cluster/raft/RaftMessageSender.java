@@ -54,6 +54,7 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private volatile ToLongFunction<MemberId> flushNanos = member -> 0;
     private volatile boolean closed;
     private volatile boolean retired;
+    private volatile long successorTerm;
 
     /** @param entries the links for append requests and commands */
     RaftMessageSender(
@@ -95,6 +96,11 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
 
     void retire() {
         retired = true;
+    }
+
+    /** Marks the vote requests of this term as those of a {@link LeadershipTransfer#SUCCESSOR}. */
+    void standAsSuccessor(long term) {
+        successorTerm = term;
     }
 
     @Override
@@ -224,8 +230,12 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
         if (message instanceof InstallRequest) {
             return SNAPSHOT_TIMEOUT;
         }
-        if (message instanceof PollRequest || message instanceof VoteRequest) {
-            return backoff.voteTimeout();
+        if (message instanceof PollRequest) {
+            return backoff.preVoteTimeout();
+        }
+        if (message instanceof VoteRequest) {
+            // The voter may have to finish a flush of its log before it flushes the term.
+            return backoff.preVoteTimeout().plusNanos(2 * MAX_FLUSH_NANOS);
         }
         boolean change = message instanceof JoinRequest
                 || message instanceof LeaveRequest
@@ -270,6 +280,9 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
         }
         if (renewsLease(message)) {
             return quorumAge(raft, to);
+        }
+        if (message instanceof VoteRequest request) {
+            return request.term() == successorTerm ? LeadershipTransfer.SUCCESSOR : 0;
         }
         if (message instanceof String) {
             return raft.getTerm();

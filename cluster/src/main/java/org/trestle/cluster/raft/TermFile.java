@@ -24,12 +24,14 @@ final class TermFile extends MetaStore {
     static final String FILE = LogDirectory.PREFIX + ".meta";
 
     private final FileChannel file;
+    private final LogFlusher flusher;
     private final LogWriteGuard writes;
 
-    private TermFile(RaftStorage storage, LogWriteGuard writes) throws IOException {
+    private TermFile(RaftStorage storage, LogFlusher flusher, LogWriteGuard writes) throws IOException {
         super(storage, Serializer.using(AtomixSerialization.STORAGE));
         super.close(); // The files that the superclass has opened are not used.
         this.file = FileChannel.open(writes.directory().resolve(FILE), StandardOpenOption.WRITE);
+        this.flusher = flusher;
         this.writes = writes;
     }
 
@@ -37,7 +39,9 @@ final class TermFile extends MetaStore {
     static void set(RaftContext raft, LogWriteGuard writes) throws ReflectiveOperationException, IOException {
         Field store = CachingRaftLog.field(RaftContext.class, "meta");
         ((MetaStore) store.get(raft)).close();
-        store.set(raft, new TermFile(raft.getStorage(), writes));
+        store.set(
+                raft,
+                new TermFile(raft.getStorage(), CachingRaftLog.flusherOf(raft), writes));
     }
 
     static TermFile of(RaftContext raft) {
@@ -59,7 +63,7 @@ final class TermFile extends MetaStore {
     public void storeTerm(long term) {
         writes.run(() -> {
             file.write(ByteBuffer.allocate(Long.BYTES).putLong(0, term), 0);
-            file.force(false);
+            flusher.flushTerm(file);
         });
     }
 

@@ -64,6 +64,14 @@ final class TimedLogDisk implements LogDisk {
         return result;
     }
 
+    @Override
+    public long flushTerm(FileChannel file) throws IOException {
+Flush flush = new Flush(clock.getAsLong());
+foreground = flush;
+finished(flush, disk.flushTerm(file));
+return flush.nanos;
+    }
+
     private void finished(Flush flush, long nanos) {
         synchronized (lock) {
             flush.nanos = nanos;

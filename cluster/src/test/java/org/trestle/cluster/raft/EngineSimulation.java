@@ -458,6 +458,13 @@ public final class EngineSimulation {
         if (!equal) {
             throw new AssertionError("the nodes do not converge: " + cluster.describe());
         }
+        if (cluster.alive().stream()
+                        .map(node -> node.log().status().members())
+                        .distinct()
+                        .count()
+                != 1) {
+            throw new AssertionError("the nodes list different members: " + cluster.describe());
+        }
         List<String> applied = cluster.alive().get(0).ledger.tally.words();
         if (!wrongResults.isEmpty()) {
             throw new AssertionError("commands that failed or got another command's result: " + wrongResults);

@@ -54,6 +54,11 @@ public final class SimContext extends AbstractThreadContext {
         }
     }
 
+    /** Returns for how long the running task has blocked so far. */
+    static Duration blockedTime() {
+        return current == null ? Duration.ZERO : current.blocked;
+    }
+
     private void run(Runnable task) {
         if (closed) {
             return;
@@ -84,7 +89,7 @@ public final class SimContext extends AbstractThreadContext {
     public Scheduled schedule(Duration delay, Runnable task) {
         boolean[] cancelled = new boolean[1];
         Timers.Timer timer = process.after(
-                delay,
+                delay.plus(blockedTime()),
                 () -> execute(() -> {
                     if (!cancelled[0]) {
                         task.run();

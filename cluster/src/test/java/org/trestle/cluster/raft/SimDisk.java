@@ -64,6 +64,14 @@ final class SimDisk implements LogDisk {
         return done;
     }
 
+    @Override
+    public long flushTerm(FileChannel file) throws IOException {
+Duration time = flushTime.get();
+file.force(false);
+SimContext.blockFor(time);
+return time.toNanos();
+    }
+
     private static long position(FileChannel file) {
         try {
             return file.position();

@@ -129,6 +129,45 @@ public final class SlowDiskScenarios implements AutoCloseable {
         assertEquals(0, elections());
     }
 
+    /** As many nodes fail as a quorum allows, so the election needs every disk that remains. */
+    public void theLastMajorityElectsALeader() {
+        slowDownWithResponses();
+        cluster.alive().subList(0, flushMillis.length / 2).forEach(cluster::kill);
+        expectStableLeader();
+    }
+
+    public void allNodesElectALeaderAfterARestart() {
+        List<Node> all = cluster.alive();
+        all.forEach(cluster::kill);
+        all.forEach(node -> cluster.start(node.number, Start.RESUME));
+        slowDownWithResponses();
+        expectStableLeader();
+    }
+
+    /** A message that follows a flush in the same task leaves only after that flush. */
+    private void slowDownWithResponses() {
+        slowDown();
+        cluster.network.faults((subject, request, answer) -> new Fate(1, SimContext.blockedTime()));
+    }
+
+    /** An election takes three flushes in sequence: the candidate's term, the voter's term, and the first entry. Three attempts are allowed. */
+    private void expectStableLeader() {
+        long began = cluster.timers.nanos();
+        Duration flush = Duration.ofMillis(Arrays.stream(flushMillis).max().orElseThrow());
+        assertTrue(
+                cluster.timers.advanceUntil(
+                        () -> cluster.alive().stream()
+                                .anyMatch(node -> node.log().status().leading()),
+                        flush.multipliedBy(9).plusSeconds(3)),
+                cluster::describe);
+        long elections = elections();
+        System.out.printf(
+                "measured: flushes of %s ms give a leader after %.1f s and %d terms%n",
+                Arrays.toString(flushMillis), (cluster.timers.nanos() - began) / 1e9, elections);
+        cluster.timers.advance(Duration.ofSeconds(30));
+        assertEquals(elections, elections(), "the leader stays");
+    }
+
     public void theLeaderStays() {
         slowDown();
         load(25);

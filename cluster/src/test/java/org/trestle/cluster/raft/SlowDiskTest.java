@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ final class SlowDiskTest {
         "theReplacementOfAFlushedEntryWaitsForItsOwnFlush, 0 0 30",
         "aFlushThatFailsInTheBackgroundStopsTheNode, 0 0 30",
         "theLeaderIsReplacedWithinFifteenSeconds, 2500 0 0",
+        "theLastMajorityElectsALeader, 0 0 3000",
         "aDistantFollowerThatCompletesTheQuorumWaitsForItsDisk, 0 0 30"
     })
     void holds(String scenario, String flushMillis) throws Throwable {
@@ -93,6 +95,19 @@ final class SlowDiskTest {
                         "aLeaderWithFewCommandsIsReplaced",
                         "aLeaderIsReplacedIfEveryThirdFlushIsSlow")
                 .map(scenario -> () -> holds(scenario, millis + " 0 0")));
+    }
+
+    /** With longer flushes, every command would time out. */
+    @Tag("slow")
+    @ParameterizedTest(name = "flushes of {0} ms")
+    @ValueSource(ints = {200, 500, 1200, 2300, 2700, 3900, 5000})
+    void anElectionWaitsForTheDisksThatItNeeds(int millis) throws Throwable {
+        for (String disks : List.of("0 0 x", "0 x 0", "0 x x", "0 0 0 0 x", "0 0 x x x")) {
+            holds("theLastMajorityElectsALeader", disks.replace("x", Integer.toString(millis)));
+        }
+        for (String disks : List.of("0 x x", "x x x")) {
+            holds("allNodesElectALeaderAfterARestart", disks.replace("x", Integer.toString(millis)));
+        }
     }
 
     /** With longer flushes, the disk counts as stalled. */

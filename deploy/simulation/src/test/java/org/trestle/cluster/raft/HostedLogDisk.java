@@ -69,7 +69,13 @@ final class HostedLogDisk implements LogDisk {
         return done;
     }
 
-    private static long position(FileChannel file) {
+    /** Reports the usual time without waiting for it; {@code SlowDiskTest} covers elections with slow disks. */
+@Override
+public long flushTerm(FileChannel file) {
+return usualNanos + delayNanos;
+}
+
+private static long position(FileChannel file) {
         try {
             return file.position();
         } catch (IOException failure) {
