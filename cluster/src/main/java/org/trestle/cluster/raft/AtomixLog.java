@@ -584,9 +584,7 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public FlushTimes flushTimes() {
-        return new FlushTimes(
-                Duration.ofNanos(flusher.durations().median()),
-                Duration.ofNanos(flusher.durations().max()));
+        return flusher.durations().summary();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package org.trestle.cluster.raft;
 
 import java.util.Arrays;
+import org.trestle.cluster.api.FlushTimes;
 
 /** The latest durations of an operation, in nanoseconds. All results are 0 before the first one. One thread adds, and any thread reads. */
 final class RecentDurations {
@@ -26,8 +27,7 @@ final class RecentDurations {
         return values[(values.length - 1) / 2];
     }
 
-    long max() {
-        long[] values = sorted;
-        return values[values.length - 1];
+    FlushTimes summary() {
+        return FlushTimes.ofSortedNanos(sorted);
     }
 }

@@ -28,9 +28,7 @@ public final class FlushTimeCheck {
         query = new ClusterQuery(cluster);
         query.register(SUBJECT, () -> {
             FlushTimes own = cluster.flushTimes();
-            return own == null
-                    ? List.of()
-                    : List.of(List.of(own.median().toString(), own.longest().toString()));
+            return own == null ? List.of() : List.of(row(own));
         });
     }
 
@@ -50,20 +48,38 @@ public final class FlushTimeCheck {
 
     static List<DiagnosticFinding> findings(ClusterQuery.Replies replies) {
         List<DiagnosticFinding> findings = new ArrayList<>();
-        replies.rows()
-                .forEach((node, rows) -> rows.forEach(row -> findings.add(
-                        finding(node, new FlushTimes(Duration.parse(row.get(0)), Duration.parse(row.get(1)))))));
+        replies.rows().forEach((node, rows) -> rows.forEach(row -> findings.add(finding(node, parse(row)))));
         return findings;
     }
 
+    static List<String> row(FlushTimes times) {
+        return List.of(
+                times.median().toString(),
+                times.longest().toString(),
+                times.trimmedMean().toString());
+    }
+
+    /** Releases before 1.3 send no mean, so their median stands for it. */
+    private static FlushTimes parse(List<String> row) {
+        return new FlushTimes(
+                Duration.parse(row.get(0)),
+                Duration.parse(row.get(1)),
+                Duration.parse(row.get(row.size() > 2 ? 2 : 0)));
+    }
+
     private static DiagnosticFinding finding(String node, FlushTimes times) {
+        // The median hides a disk that is slow only at times, or so slow that it has completed few flushes since.
+        Duration typical =
+                times.median().compareTo(SLOW_FLUSH) < 0 && times.trimmedMean().compareTo(SLOW_FLUSH) >= 0
+                        ? times.trimmedMean()
+                        : times.median();
         String measured = String.format(
                 Locale.ROOT,
                 "%s flushes its log in %.1f ms (recently at most %.1f ms)",
                 node,
-                times.median().toNanos() / 1e6,
+                typical.toNanos() / 1e6,
                 times.longest().toNanos() / 1e6);
-        return times.median().compareTo(SLOW_FLUSH) < 0
+        return typical.compareTo(SLOW_FLUSH) < 0
                 ? DiagnosticFinding.verified(Layer.MACHINE, Set.of(), measured)
                 : new DiagnosticFinding(
                         Layer.MACHINE,
