@@ -10,10 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntPredicate;
@@ -58,6 +60,7 @@ public final class FileRecording<A> {
     private A acknowledged;
     private DiskFault fault = DiskFault.none();
     private boolean halted;
+    private int maxPartialStates = Integer.MAX_VALUE;
     private Predicate<String> isIrrelevant = path -> false;
 
     private FileRecording(Path root, DirectoryObserver observer, A acknowledged) {
@@ -198,6 +201,12 @@ public final class FileRecording<A> {
         return this;
     }
 
+    /** Checks at most this many states of each moment, besides the two that have none and all of its unflushed changes. */
+    public FileRecording<A> sampling(int partialStates) {
+        maxPartialStates = partialStates;
+        return this;
+    }
+
     /** Writes each distinct state to {@code directory}, and runs the check. Returns the number of states. */
     public int forEachCrash(Path directory, Step<A> check) throws IOException {
         Set<List<?>> seen = new HashSet<>();
@@ -234,7 +243,7 @@ public final class FileRecording<A> {
     }
 
     /** Of many changes, these are kept: each prefix, each suffix, each one alone, and all but each one. */
-    private static List<List<DiskChange>> combinations(List<DiskChange> changes) {
+    private List<List<DiskChange>> combinations(List<DiskChange> changes) {
         int count = changes.size();
         List<IntPredicate> choices = new ArrayList<>();
         if (count <= MAX_EXHAUSTIVE_CHANGES) {
@@ -242,6 +251,11 @@ public final class FileRecording<A> {
         } else {
             IntStream.range(0, count)
                     .forEach(at -> choices.addAll(List.of(i -> i < at, i -> i >= at, i -> i == at, i -> i != at)));
+        }
+        if (choices.size() - 2 > maxPartialStates) {
+            Collections.shuffle(choices, new Random(count));
+            choices.subList(maxPartialStates, choices.size()).clear();
+            choices.addAll(List.of(i -> false, i -> true));
         }
         return choices.stream()
                 .map(keeps -> IntStream.range(0, count)

@@ -27,6 +27,7 @@ final class StoreFiles {
     static final Duration FORMER_FILE_RETENTION = Duration.ofDays(7);
 
     private static final String DATABASE = ".db";
+    private static final String ROLLBACK_JOURNAL = "-journal";
     private static final String DAMAGED = ".damaged";
     private static final String PREVIOUS = ".previous";
     private static final String FORK = ".fork";
@@ -36,7 +37,7 @@ final class StoreFiles {
     private static final String SUPERSEDE_MARKER = "supersede";
 
     /** The suffixes of a database's rollback journal, and of the write-ahead log that earlier releases used. */
-    private static final List<String> JOURNALS = List.of("-journal", "-wal");
+    private static final List<String> JOURNALS = List.of(ROLLBACK_JOURNAL, "-wal");
 
     /**
      * The suffixes of the files of an SQLite database, in the order in which they are moved or deleted. The journals
@@ -63,13 +64,13 @@ final class StoreFiles {
         }
         Path fork = file(directory, head.history(), FORK);
         if (!Files.exists(fork)) {
-            return SqliteEngine.open(ownerOnly(file), head.seed());
+            return openDurably(file, head);
         }
         String[] fields = Files.readString(fork).trim().split(" ", -1);
         if (!Files.exists(file)) {
             move(file(directory, Long.parseLong(fields[0]), DATABASE), file);
         }
-        SqliteEngine engine = SqliteEngine.open(ownerOnly(file), head.seed());
+        SqliteEngine engine = openDurably(file, head);
         try {
             engine.skipTo(Long.parseLong(fields[1]));
             engine.startAfter(Long.parseLong(fields[2]));
@@ -77,6 +78,22 @@ final class StoreFiles {
             DurableFiles.delete(fork);
             return engine;
         } catch (IOException | SQLException failure) {
+            engine.close();
+            throw failure;
+        }
+    }
+
+    /**
+     * SQLite ignores a failed flush of the directory, after which a power failure could lose a journal that is needed. It also commits by
+     * emptying the journal. If the previous process has not flushed that, a power failure would roll back a commit that this one sees.
+     */
+    private static SqliteEngine openDurably(Path file, LatestStoreWritePosition head) throws IOException, SQLException {
+        SqliteEngine engine = SqliteEngine.open(ownerOnly(file), head.seed());
+        try {
+            DurableFiles.force(ownerOnly(Path.of(file + ROLLBACK_JOURNAL)));
+            DurableFiles.force(file.toAbsolutePath().resolveSibling(""));
+            return engine;
+        } catch (IOException failure) {
             engine.close();
             throw failure;
         }

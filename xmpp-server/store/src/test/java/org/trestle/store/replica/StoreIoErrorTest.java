@@ -29,11 +29,15 @@ import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.RangeDigest;
+import org.trestle.store.sqlite.SqliteEngine;
 import org.trestle.store.sqlite.StructureInspector;
+import org.trestle.testing.crash.FileRecording;
 
 /**
  * Runs a seeded workload once for each of its reads, writes and flushes, and makes that system call fail with strace.
- * The file must end up with the same content as without an error. {@code -Dtrestle.seed} selects another workload.
+ * The file must end up with the same content as without an error, also if the power fails at a later flush.
+ * The replica recovers as a restarted node does: it opens the file again, and repeats the operations since its last commit.
+ * {@code -Dtrestle.seed} selects another workload.
  */
 @Tag("system")
 final class StoreIoErrorTest {
@@ -98,40 +102,59 @@ final class StoreIoErrorTest {
         int failures = 0;
         for (boolean injected = true; injected; ) {
             Path store = copyOfOld("run" + failures);
-            injected = workWithError(store, call + ":error=" + error + ":when=" + (failures * stride + 1));
+            SystemCallTrace trace = workWithError(store, call + ":error=" + error + ":when=" + (failures * stride + 1));
+            injected = trace.hasInjectedError();
             assertEquals(expected, inspect(store), "seed " + SEED + ", call " + (failures * stride + 1));
+            if (!call.equals("pread64")) {
+                FileRecording<Long> recording = trace.replay(copyOfOld("replay" + failures), OLD_OPERATIONS)
+                        .including(".*-journal.*")
+                        .sampling(4);
+                if (call.equals("pwrite64")) {
+                    recording.atTheEnd(); // The many failed writes all end in the same rollback.
+                }
+                Path crashed = directory.resolve("crashed");
+                recording.forEachCrash(crashed, acknowledged -> assertEquals(expected, recover(crashed, acknowledged)));
+            }
             failures += injected ? 1 : 0;
         }
         assertTrue(failures > 0, "no call of " + call + " failed");
+        System.out.println("measured: " + failures + " failed calls of " + call);
+    }
+
+    /** Repeats the operations that the Raft log would still have. */
+    private RangeDigest recover(Path store, long acknowledged) throws Exception {
+        try (var engine = new StoreFiles(store).open(at(operations.size()))) {
+            assertTrue(engine.head() >= acknowledged, "the file ends with operation " + engine.head());
+            for (SequencedOperation operation : operations.subList((int) acknowledged, operations.size())) {
+                engine.apply(operation);
+            }
+            engine.commit();
+            return inspect(engine);
+        }
     }
 
     private Path copyOfOld(String name) throws IOException {
         Path copy = Files.createDirectory(directory.resolve(name));
         try (Stream<Path> files = Files.list(directory.resolve("old"))) {
-            for (Path file : files.toList()) {
+            // Without the empty journal, SQLite must also make a new directory entry durable.
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(".db")).toList()) {
                 Files.copy(file, copy.resolve(file.getFileName()));
             }
         }
         return copy;
     }
 
-    /** Runs the workload while strace is attached to this thread, and returns whether a call failed. */
-    private boolean workWithError(Path store, String injection) throws Exception {
+    /** Runs the workload while strace is attached to this thread. */
+    private SystemCallTrace workWithError(Path store, String injection) throws Exception {
         String thread = Files.readSymbolicLink(Path.of("/proc/thread-self"))
                 .getFileName()
                 .toString();
         Path trace = store.resolveSibling("trace");
-        Process strace = new ProcessBuilder(
-                        STRACE.toString(),
-                        "-p",
-                        thread,
-                        "-o",
-                        trace.toString(),
-                        "-e",
-                        "trace=" + injection.substring(0, injection.indexOf(':')),
-                        "-e",
-                        "inject=" + injection)
-                .start();
+        List<String> command = new ArrayList<>(
+                List.of(STRACE.toString(), "-p", thread, "-o", trace.toString(), "-e", "inject=" + injection));
+        command.addAll(SystemCallTrace.OPTIONS);
+        Process strace = new ProcessBuilder(command).start();
         try (BufferedReader messages = strace.errorReader(UTF_8)) {
             String first = String.valueOf(messages.readLine());
             assumeTrue(first.contains("attached"), "strace may not attach to this process: " + first);
@@ -141,7 +164,7 @@ final class StoreIoErrorTest {
         } finally {
             strace.destroy();
         }
-        return Files.readString(trace).contains("INJECTED");
+        return new SystemCallTrace(store, Files.readAllLines(trace));
     }
 
     /** Opens the file, applies the new operations between reads of old pages and commits, and closes the file. */
@@ -161,6 +184,7 @@ final class StoreIoErrorTest {
             }
             if (operation.sequence() % 8 == 0) {
                 commit(replica);
+                SystemCallTrace.acknowledge(store, operation.sequence());
             }
         }
         replica.close();
@@ -185,12 +209,16 @@ final class StoreIoErrorTest {
 
     private RangeDigest inspect(Path store) throws Exception {
         try (var engine = new StoreFiles(store).open(at(operations.size()))) {
-            assertTrue(engine.isComplete());
-            assertEquals(operations.size(), engine.head());
-            for (var cursor = StructureInspector.Cursor.START; cursor != null; ) {
-                cursor = engine.structure().step(cursor).orElse(null);
-            }
-            return engine.content().digest(new DigestRange.Records(0, operations.size()));
+            return inspect(engine);
         }
+    }
+
+    private RangeDigest inspect(SqliteEngine engine) throws SQLException {
+        assertTrue(engine.isComplete());
+        assertEquals(operations.size(), engine.head());
+        for (var cursor = StructureInspector.Cursor.START; cursor != null; ) {
+            cursor = engine.structure().step(cursor).orElse(null);
+        }
+        return engine.content().digest(new DigestRange.Records(0, operations.size()));
     }
 }
