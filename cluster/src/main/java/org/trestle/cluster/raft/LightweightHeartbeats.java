@@ -257,15 +257,17 @@ final class LightweightHeartbeats {
                         .writeLong(slowestFlushNanos)
                         .writeLong(link.leaseLimit(member.getMember().memberId(), age)));
         Long answered = answers.get(node);
-        if (answered == null || overdue(answered, now) ) {
+        if (answered == null || overdue(answered, now)) {
             return false;
         }
         // Tell Atomix when the member last answered a lightweight heartbeat. Atomix does not see those answers, and
-        // would make the leader step down for lack of responses. Failed requests count unless a slow disk explains them.
-if (member.getFailureCount() == 0 || diskReport(node).currentNanos() > intervalNanos) {
-member.setResponseTime(System.currentTimeMillis() - Duration.ofNanos(now - answered).toMillis());
-}
-return rounds % FULL_HEARTBEAT_EVERY != 0 && !isBehind(member);
+        // would make the leader step down for lack of responses. Failed requests count unless a slow disk explains
+        // them.
+        if (member.getFailureCount() == 0 || diskReport(node).currentNanos() > intervalNanos) {
+            member.setResponseTime(System.currentTimeMillis()
+                    - Duration.ofNanos(now - answered).toMillis());
+        }
+        return rounds % FULL_HEARTBEAT_EVERY != 0 && !isBehind(member);
     }
 
     private boolean isBehind(RaftMemberContext member) {

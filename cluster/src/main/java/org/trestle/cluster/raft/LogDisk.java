@@ -14,9 +14,9 @@ interface LogDisk {
     CompletableFuture<Long> flushInBackground(FileChannel file);
 
     /** Like {@link #flush}, for the {@link TermFile} instead of a segment. */
-default long flushTerm(FileChannel file) throws IOException {
-return flush(file);
-}
+    default long flushTerm(FileChannel file) throws IOException {
+        return flush(file);
+    }
 
     /** Returns the threads that flush in the background. */
     List<Thread> threads();

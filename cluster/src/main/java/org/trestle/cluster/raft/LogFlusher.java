@@ -142,15 +142,15 @@ final class LogFlusher {
     }
 
     /** Flushes the {@link TermFile}. If that is slow, the first entry of the term does not block the Raft thread as well. */
-void flushTerm(FileChannel file) throws IOException {
-updateAverage(disk.flushTerm(file));
-}
+    void flushTerm(FileChannel file) throws IOException {
+        updateAverage(disk.flushTerm(file));
+    }
 
-private void updateAverage(long nanos) {
-averageNanos += (nanos - averageNanos) / RecentDurations.SAMPLES;
-}
+    private void updateAverage(long nanos) {
+        averageNanos += (nanos - averageNanos) / RecentDurations.SAMPLES;
+    }
 
-private boolean needsFlush() {
+    private boolean needsFlush() {
         return flushedChanges < changes && currentChannel().isOpen();
     }
 

@@ -39,9 +39,7 @@ final class TermFile extends MetaStore {
     static void set(RaftContext raft, LogWriteGuard writes) throws ReflectiveOperationException, IOException {
         Field store = CachingRaftLog.field(RaftContext.class, "meta");
         ((MetaStore) store.get(raft)).close();
-        store.set(
-                raft,
-                new TermFile(raft.getStorage(), CachingRaftLog.flusherOf(raft), writes));
+        store.set(raft, new TermFile(raft.getStorage(), CachingRaftLog.flusherOf(raft), writes));
     }
 
     static TermFile of(RaftContext raft) {

@@ -66,10 +66,10 @@ final class TimedLogDisk implements LogDisk {
 
     @Override
     public long flushTerm(FileChannel file) throws IOException {
-Flush flush = new Flush(clock.getAsLong());
-foreground = flush;
-finished(flush, disk.flushTerm(file));
-return flush.nanos;
+        Flush flush = new Flush(clock.getAsLong());
+        foreground = flush;
+        finished(flush, disk.flushTerm(file));
+        return flush.nanos;
     }
 
     private void finished(Flush flush, long nanos) {

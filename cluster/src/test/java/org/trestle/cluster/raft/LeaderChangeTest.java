@@ -1,6 +1,5 @@
 package org.trestle.cluster.raft;
 
-import io.atomix.protocols.raft.protocol.AppendRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +8,7 @@ import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.ConfigureRequest;
 import io.atomix.protocols.raft.protocol.InstallRequest;
 import java.nio.file.Path;
@@ -54,14 +54,17 @@ final class LeaderChangeTest {
             cluster.kill(node(5));
             scenario.commit(node(1), 1);
             cluster.timers.advance(Duration.ofSeconds(1));
-            cluster.network.faults((subject, request, answer) -> RaftMessageKinds.of(subject, request).equals("VoteRequest") ? new Fate(1, Duration.ofMillis(50)) : Fate.ORDINARY);
+            cluster.network.faults((subject, request, answer) ->
+                    RaftMessageKinds.of(subject, request).equals("VoteRequest")
+                            ? new Fate(1, Duration.ofMillis(50))
+                            : Fate.ORDINARY);
             long term = raft(1).getTerm();
             node(1).log().transferLeadership();
-scenario.until(() -> raft(2).getTerm() > term || raft(3).getTerm() > term);
-long last = raft(1).getCommitIndex();
-for (int voter = 2; voter <= 3; voter++) {
-send(1, voter, new AppendRequest(term, node(1).id.value(), last, term, new ArrayList<>(), last));
-}
+            scenario.until(() -> raft(2).getTerm() > term || raft(3).getTerm() > term);
+            long last = raft(1).getCommitIndex();
+            for (int voter = 2; voter <= 3; voter++) {
+                send(1, voter, new AppendRequest(term, node(1).id.value(), last, term, new ArrayList<>(), last));
+            }
             scenario.until(() -> raft(1).getTerm() > term && raft(1).getLeader() != null);
             assertEquals(term + 1, raft(1).getTerm());
         });

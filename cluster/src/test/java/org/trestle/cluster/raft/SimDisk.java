@@ -66,10 +66,10 @@ final class SimDisk implements LogDisk {
 
     @Override
     public long flushTerm(FileChannel file) throws IOException {
-Duration time = flushTime.get();
-file.force(false);
-SimContext.blockFor(time);
-return time.toNanos();
+        Duration time = flushTime.get();
+        file.force(false);
+        SimContext.blockFor(time);
+        return time.toNanos();
     }
 
     private static long position(FileChannel file) {

@@ -70,12 +70,12 @@ final class HostedLogDisk implements LogDisk {
     }
 
     /** Reports the usual time without waiting for it; {@code SlowDiskTest} covers elections with slow disks. */
-@Override
-public long flushTerm(FileChannel file) {
-return usualNanos + delayNanos;
-}
+    @Override
+    public long flushTerm(FileChannel file) {
+        return usualNanos + delayNanos;
+    }
 
-private static long position(FileChannel file) {
+    private static long position(FileChannel file) {
         try {
             return file.position();
         } catch (IOException failure) {
