@@ -39,7 +39,7 @@ public enum PauseWorkload implements Workload<TrestleXmppServer> {
     DRAIN("Drain");
 
     public static final String CONDITIONS =
-            "The fault hits the leader, which also serves a user and the connector of a bridge. Each sends and receives 20 messages per second."
+            "The fault hits the leader, which also serves a user and one of the two connections of a bridge's connector. Each sends and receives 20 messages per second."
                     + " The user's client resumes, and leaves a silent connection after 4 s. The nodes have their default timeouts.";
     private static final Duration INTERVAL = Duration.ofMillis(50);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -75,10 +75,10 @@ public enum PauseWorkload implements Workload<TrestleXmppServer> {
         ServerProcess connector = cluster.startConnector(1, leader);
         try (Traffic traffic = new Traffic(cluster, leader)) {
             traffic.connect();
-            if (!traffic.usesOnlyTheLeader()) {
+            traffic.exchange();
+            if (!traffic.usesTheLeader()) {
                 throw new IOException("the leadership, the user or the connector has moved before the fault");
             }
-            traffic.exchange();
             traffic.flows.forEach(ArrivalLog::forgetGaps);
             CompletableFuture<Void> injected = CompletableFuture.runAsync(() -> inject(cluster, leader));
             while (!injected.isDone()) {
@@ -182,15 +182,17 @@ public enum PauseWorkload implements Workload<TrestleXmppServer> {
             return stanza -> record(flow, XmlTextSearch.attribute(stanza, "id"));
         }
 
-        boolean usesOnlyTheLeader() throws IOException {
+        /** A connector sends over one of its two connections and receives over the other, so both carry a flow. */
+        boolean usesTheLeader() throws IOException {
             InetSocketAddress node = nodes.get(0).address();
             List<String> connections = Files.readAllLines(cluster.connectorLog()).stream()
                     .filter(line -> line.contains("connected to "))
                     .toList();
             return cluster.console().leader() == leader
                     && user.isConnectedTo(node)
-                    && !connections.isEmpty()
-                    && connections.get(connections.size() - 1).contains(node.getHostString() + ":");
+                    && connections.stream()
+                            .skip(Math.max(0, connections.size() - 2))
+                            .anyMatch(line -> line.contains(node.getHostString() + ":"));
         }
 
         void sendNext() throws IOException {
