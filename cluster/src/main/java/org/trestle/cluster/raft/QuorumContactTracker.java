@@ -33,6 +33,9 @@ final class QuorumContactTracker {
     /** Like {@link #lastQuorumContact}, but as if the leader's messages had taken no time to arrive. */
     private final AtomicLong reportedContact = new AtomicLong();
 
+    /** Whether the leader's last message could renew the lease, which its first one may not. */
+    private volatile boolean hasLease;
+
     private volatile long started;
     private volatile boolean leading;
     /**
@@ -66,6 +69,7 @@ final class QuorumContactTracker {
         }
         leaderHeard = now;
         everHeard = true;
+        hasLease = leaseLimit != MemberClocks.NO_LEASE;
         long reported = now - Math.max(0, age);
         reportedContact.accumulateAndGet(reported, Math::max);
         lastQuorumContact.accumulateAndGet(Math.min(reported, leaseLimit), Math::max);
@@ -102,7 +106,10 @@ final class QuorumContactTracker {
      * old, but less than twice that. An even older contact means that this node itself was disconnected or paused.
      */
     boolean leaderLags(long now, Duration election) {
-        long lag = now - Math.max(reportedContact.get(), lastQuorumContact.get()) - 2 * idleDelay;
+        long reportedLag = now - Math.max(reportedContact.get(), lastQuorumContact.get()) - 2 * idleDelay;
+        // The lease also loses the time that the messages take, so it may expire before the reported contact is old.
+        long leaseLag = hasLease ? now - lastQuorumContact.get() - 2 * idleDelay : 0;
+        long lag = Math.max(reportedLag, leaseLag - election.toNanos());
         return !leading
                 && lag > MAX_LAG_TIMEOUTS * election.toNanos()
                 && lag < 2 * MAX_LAG_TIMEOUTS * election.toNanos();

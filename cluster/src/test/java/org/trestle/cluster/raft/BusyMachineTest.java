@@ -15,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests elections while every response takes longer than the election timeout, and afterwards. */
 @Tag("slow")
 final class BusyMachineTest {
-    private static final int SEEDS = 3;
+    /** Elections come in bursts, so a few seeds do not show their rate. */
+    private static final int SEEDS = 30;
 
     @TempDir
     private Path directory;
