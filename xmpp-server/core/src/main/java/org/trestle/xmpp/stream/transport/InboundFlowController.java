@@ -335,7 +335,7 @@ public final class InboundFlowController {
     }
 
     /** Returns whether a read of the usual size might not fit into the backlog or the budget. */
-    boolean isShortOfRoom() {
+    public boolean isShortOfRoom() {
         return (backlog == null ? budget.limit() / 4 * 3 - budget.used() : backlog.room()) < BYTES_PER_TURN;
     }
 

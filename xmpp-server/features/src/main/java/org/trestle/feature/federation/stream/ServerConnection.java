@@ -108,6 +108,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         this.input = new InboundFlowController(new Input(), buffers.input());
         WriteFailures.keepReading(channel);
         guard.measure(tokenizer::capacity);
+        guard.keepBackpressureAfterHangUp(() -> loop().execute(() -> guarded(this::hungUp)));
     }
 
     /** Adds this connection to the end of the channel's pipeline. */
@@ -147,6 +148,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
             Token token = tokenizer.next();
             if (token == null) {
                 guard.update();
+                limitReadSize();
             }
             return token;
         }
@@ -158,6 +160,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
         @Override
         public void read(boolean on) {
+            limitReadSize();
             channel.config().setAutoRead(on);
         }
 
@@ -442,6 +445,24 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
                 handler.writable();
             }
         });
+    }
+
+    private void limitReadSize() {
+        if (input.isShortOfRoom()) {
+            guard.useSmallReads();
+        }
+    }
+
+    private void hungUp() {
+        Handler current = handler;
+        if (ended || current == null || !current.wantsLastInput()) {
+            abort(disconnectReason);
+            return;
+        }
+        cancelDeadline();
+        outputClosed = true;
+        input.hungUp();
+        current.outputLost(disconnectReason);
     }
 
     @Override
