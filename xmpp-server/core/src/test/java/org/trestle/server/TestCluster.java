@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -44,6 +45,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
@@ -293,6 +295,9 @@ public final class TestCluster implements AutoCloseable {
         /** Makes the server on this node behave as it does in a cluster with older members. */
         public volatile int maxLevel = Integer.MAX_VALUE;
 
+        /** The lease is in doubt, as after a pause, until this completes. */
+        volatile CompletableFuture<Void> leaseDecision = CompletableFuture.completedFuture(null);
+
         volatile boolean serving = true;
         volatile boolean leads;
         volatile boolean withdrawn;
@@ -489,6 +494,16 @@ public final class TestCluster implements AutoCloseable {
         @Override
         public boolean isWithdrawn() {
             return withdrawn;
+        }
+
+        @Override
+        public LeaseState leaseState() {
+            return leaseDecision.isDone() ? Cluster.super.leaseState() : LeaseState.IN_DOUBT;
+        }
+
+        @Override
+        public CompletionStage<Void> awaitLeaseDecision() {
+            return leaseDecision;
         }
 
         @Override

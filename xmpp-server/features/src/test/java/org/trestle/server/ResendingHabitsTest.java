@@ -1,14 +1,18 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -160,6 +164,30 @@ final class ResendingHabitsTest extends ArchiveFixture {
         alice.loop.schedule(() -> cluster.log().release(previous.id), 1, TimeUnit.SECONDS);
         Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "x", "");
         expect(bob, "ax");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCommitThatFailsDuringAPauseIsRefusedOnlyIfTheNodeKeepsItsLease(boolean keepsLease) throws Exception {
+        String id = enabled(alice);
+        TestCluster.Node paused = cluster.node(0);
+        cluster.log().stall(paused.id);
+        Path.ARCHIVED.send(alice, "a", "");
+        TestCluster.awaitCondition("the commit waits", () -> cluster.log().held(paused.id) > 0);
+        paused.leaseDecision = new CompletableFuture<>();
+        cluster.log().failHeld(paused.id);
+        cluster.settleAll();
+        assertNull(alice.next());
+        if (keepsLease) {
+            paused.leaseDecision.complete(null);
+            assertTrue(alice.expect().isError());
+        } else {
+            paused.serve(false);
+            paused.leaseDecision.complete(null);
+            loseNode(0);
+            Path.ARCHIVED.send(resumed(alice, 2, id, 0, 0), "a", "");
+            expect(bob, "a");
+        }
     }
 
     @Test

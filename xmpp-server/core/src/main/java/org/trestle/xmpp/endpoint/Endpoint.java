@@ -410,7 +410,12 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         CompletionStage<Tables.Outcome> outcome = tables.awaitOutcome(
                 resendsUnacknowledged() ? tables.commitInEpoch(context.self().get(), change) : tables.commit(change));
         onLoop(() -> order().trackCommit(outcome, this, tables));
-        return outcome;
+        return outcome.exceptionallyCompose(failure -> {
+            // Commits time out during a pause. An error would be false if the peer then resent the stanza to another
+            // node.
+            CompletionStage<?> decided = context.replication().pendingLeaseDecision();
+            return decided == null ? outcome : decided.thenCompose(done -> outcome);
+        });
     }
 
     /** Returns whether this node has stopped serving the peer, which can continue only on another stream. Thread-safe. */
