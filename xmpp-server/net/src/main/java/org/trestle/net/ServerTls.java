@@ -5,6 +5,7 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslCachingX509KeyManagerFactory;
 import io.netty.handler.ssl.SslContext;
@@ -12,10 +13,14 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.trestle.base.crypto.ChainTrustManager;
 
@@ -93,6 +98,32 @@ public final class ServerTls {
             builder.clientAuth(ClientAuth.OPTIONAL).trustManager(deferredToSasl(authorities));
         }
         return builder.build();
+    }
+
+    /**
+     * Creates a context of the JDK's engine that requests no client certificate. It avoids netty's builder, whose self-test of that
+     * engine loads 400 classes of BouncyCastle.
+     */
+    public static SslContext jdkContext(X509ExtendedKeyManager keys, String protocol) throws SSLException {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(new KeyManager[] {keys}, new TrustManager[0], null);
+            return new JdkSslContext(
+                    context,
+                    false,
+                    CIPHERS,
+                    SupportedCipherSuiteFilter.INSTANCE,
+                    new ApplicationProtocolConfig(
+                            Protocol.ALPN,
+                            SelectorFailureBehavior.FATAL_ALERT,
+                            SelectedListenerFailureBehavior.ACCEPT,
+                            protocol),
+                    ClientAuth.NONE,
+                    new String[] {"TLSv1.3", "TLSv1.2"},
+                    false);
+        } catch (GeneralSecurityException unusable) {
+            throw new SSLException("this Java runtime does not support TLS: " + unusable.getMessage(), unusable);
+        }
     }
 
     /**

@@ -23,7 +23,7 @@ public final class TlsAlpnChallengeService implements SharedPortProtocol {
 
     public TlsAlpnChallengeService(AcmeChallengeStore challenges) throws SSLException {
         this.challenges = challenges;
-        this.tls = ServerTls.context(new AcmeChallengeKeyManager(challenges), List.of(), ServerTls.Provider.JDK, ALPN);
+        this.tls = ServerTls.jdkContext(new AcmeChallengeKeyManager(challenges), ALPN);
     }
 
     @Override
