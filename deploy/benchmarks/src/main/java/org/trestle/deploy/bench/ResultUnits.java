@@ -23,6 +23,7 @@ public final class ResultUnits {
     public static final String RELATIVE_CPU = "relative CPU time";
     public static final String LOST = "messages lost";
     public static final String REPEATED = "messages repeated";
+    public static final String WARM_STORM = "seconds until those of one node are back";
     public static final String LARGE_ROOM = "CPU µs/delivered message";
     public static final String EDGE = "CPU µs/message in the edge";
     public static final String RELAY = "CPU µs/packet";

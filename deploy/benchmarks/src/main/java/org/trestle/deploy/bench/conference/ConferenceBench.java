@@ -27,8 +27,8 @@ public final class ConferenceBench {
             covers {seconds} s, and Trestle warmed up for {warm-up} s before the meetings and {chat-warm-up} s before the chat. \
             One fsync took {fsync} ms.""", """
               --servers LIST     servers, separated by commas: trestle, prosody, ejabberd, ejabberd-cluster (default all)
-              --only LIST        workloads: meetings, chat, bridge, office, rooms, storm, fast-storm, scale, and growth, which repeats the
-                                 selected meetings and chat on Trestle with ten times the rooms and clients (default all)
+              --only LIST        workloads: meetings, chat, bridge, office, rooms, storm, fast-storm, bridge-storm, warm-storm, scale, and growth,
+                                 which repeats the selected meetings and chat on Trestle with ten times the rooms and clients (default all)
               --no-archives      archive no messages; --archives, the default, archives them on all servers
               --baseline DIR     also measure three nodes of the distribution in DIR, such as an earlier release
               --baseline-name N  the heading of that column (default Baseline)
@@ -115,6 +115,12 @@ public final class ConferenceBench {
         }
         if (options.runs("fast-storm")) {
             workloads.add(new ReconnectStormWorkload(options.stormSessions(), true));
+        }
+        if (options.runs("bridge-storm")) {
+            workloads.add(new ReconnectStormWorkload(options.stormSessions(), false, true));
+        }
+        if (options.runs("warm-storm")) {
+            workloads.add(new WarmStormWorkload(options));
         }
         if (options.runs("scale")) {
             workloads.add(

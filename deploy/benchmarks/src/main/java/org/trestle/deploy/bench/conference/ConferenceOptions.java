@@ -40,6 +40,8 @@ record ConferenceOptions(
                         "rooms",
                         "storm",
                         "fast-storm",
+                        "bridge-storm",
+                        "warm-storm",
                         "scale"),
                 archives(arguments),
                 arguments.number("--samples", 1, 1),

@@ -27,27 +27,38 @@ public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServe
 
     private final int sessions;
     private final boolean fast;
+    private final boolean hasProbe;
 
     /** @param fast whether the clients use SASL2 and FAST, which only Trestle has among the measured servers */
     public ReconnectStormWorkload(int sessions, boolean fast) {
+        this(sessions, fast, false);
+    }
+
+    /** @param hasProbe whether a {@link BridgeProbe} runs during the storm */
+    ReconnectStormWorkload(int sessions, boolean fast, boolean hasProbe) {
+        this.hasProbe = hasProbe;
         this.fast = fast;
         this.sessions = sessions;
     }
 
     @Override
     public String title() {
-        return String.format(Locale.ROOT, "Reconnect storm of %,d sessions%s", sessions, fast ? " with FAST" : "");
+        return String.format(
+                Locale.ROOT,
+                "Reconnect storm of %,d sessions%s",
+                sessions,
+                fast ? " with FAST" : hasProbe ? " beside a bridge" : "");
     }
 
     @Override
     public boolean appliesTo(XmppBenchmarkServer server) {
-        return !fast || server instanceof TrestleXmppServer;
+        return !(fast || hasProbe) || server instanceof TrestleXmppServer;
     }
 
-    /** The storm without FAST has killed a node. */
+    /** The plain storm has killed a node. */
     @Override
     public boolean needsFreshServer() {
-        return fast;
+        return fast || hasProbe;
     }
 
     /** The nodes that survive the storm have never seen one, as is usual. */
@@ -74,16 +85,21 @@ public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServe
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (LoadGenerator generator = new LoadGenerator()) {
-            if (server instanceof TrestleXmppServer cluster) {
-                return failOver(generator, cluster);
-            }
-            CpuTimeSample before = CpuTimeSample.take(server.processes());
-            generator.login(ClientEndpoint.tcp(server), sessions);
-            return result("logged in", CpuTimeSample.take(server.processes()).since(before), generator.retries());
+            return server instanceof TrestleXmppServer cluster
+                    ? failOver(generator, cluster)
+                    : logIn(generator, server, ClientEndpoint.tcp(server));
         }
     }
 
-    private Sample failOver(LoadGenerator generator, TrestleXmppServer cluster) throws IOException {
+    Sample logIn(LoadGenerator generator, XmppBenchmarkServer server, List<ClientEndpoint> nodes) throws IOException {
+        int retriesBefore = generator.retries();
+        CpuTimeSample before = CpuTimeSample.take(server.processes());
+        generator.login(nodes, sessions);
+        CpuTimeSample used = CpuTimeSample.take(server.processes()).since(before);
+        return result("logged in", used, generator.retries() - retriesBefore);
+    }
+
+    Sample failOver(LoadGenerator generator, TrestleXmppServer cluster) throws IOException {
         List<ClientEndpoint> nodes = ClientEndpoint.tcp(cluster);
         List<ClientEndpoint> survivors = nodes.subList(1, nodes.size());
         List<ResumableClient> clients = generator.login(nodes.subList(0, 1), sessions, fast);
@@ -101,6 +117,26 @@ public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServe
         // that moment, and the third is sent afterwards.
         generator.run(() -> sendToAll(senders, clients, 1));
         awaitDeliveries(generator, deliveries, 1);
+        if (!hasProbe) {
+            return killAndResume(generator, cluster, clients, senders, deliveries);
+        }
+        try (BridgeProbe probe = new BridgeProbe(generator.clientCount())) {
+            probe.start(cluster);
+            Sample storm = killAndResume(generator, cluster, clients, senders, deliveries);
+            return new Sample(storm.value(), storm.note(), probe.finish(ResultUnits.BRIDGE_PROBE));
+        }
+    }
+
+    private Sample killAndResume(
+            LoadGenerator generator,
+            TrestleXmppServer cluster,
+            List<ResumableClient> clients,
+            List<ResumableClient> senders,
+            List<DeliveryOrderVerifier> deliveries)
+            throws IOException {
+        List<ClientEndpoint> nodes = ClientEndpoint.tcp(cluster);
+        List<ClientEndpoint> survivors = nodes.subList(1, nodes.size());
+        int ticketsBefore = generator.resumedHandshakes();
         generator.run(() -> {
             clients.forEach(ResumableClient::expectDisconnect);
             sendToAll(senders, clients, 2);
@@ -123,7 +159,7 @@ public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServe
                 Locale.ROOT,
                 "resumed; all %,d messages arrived once and in order; %,d TLS tickets accepted",
                 sessions * MESSAGES_PER_SESSION,
-                generator.resumedHandshakes());
+                generator.resumedHandshakes() - ticketsBefore);
         return result(outcome, used, generator.retries() - retriesBefore);
     }
 

@@ -15,8 +15,8 @@ enum PublishedWorkload {
     PAIRED("The previous release", "--rate 50 --seconds 12 --samples 3", PairedBench.CONDITIONS),
     FAILOVER(
             "Failover",
-            "--only storm --servers trestle,ejabberd-cluster --storm-sessions 5000 --samples 5",
-            "The node of all sessions is killed. Trestle's clients resume on the other nodes, and the time includes the"
+            "--only storm,warm-storm --servers trestle,ejabberd-cluster --storm-sessions 5000 --warm-up 40 --samples 5",
+            "A node is killed, which in the first row has all sessions. Trestle's clients resume on the other nodes, and the time includes the"
                     + " detection of the crash. The ejabberd cluster would lose its sessions, so its time is that of as many new"
                     + " logins. Archives are {archives}.",
             new Headline(ResultUnits.STORM, "{title} after a crash: time until all are back", "s")),
