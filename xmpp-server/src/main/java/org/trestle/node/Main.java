@@ -15,6 +15,7 @@ import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.logs.Logs;
 import org.trestle.runtime.process.DataDirectoryOwnership;
+import org.trestle.runtime.process.HeapGrowthPolicy;
 import org.trestle.runtime.process.InstallationEnvironment;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.process.SighupHandler;
@@ -72,6 +73,7 @@ public final class Main {
         }
         Logs.set(config.node().log());
         HostTrustStore.install();
+        HeapGrowthPolicy.install();
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
             System.setProperty(
                     "io.netty.handler.ssl.noOpenSsl",

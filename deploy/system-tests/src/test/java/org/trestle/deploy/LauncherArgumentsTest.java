@@ -11,7 +11,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class LauncherArgumentsTest {
     @TempDir
     Path home;
+
+    private final Map<String, String> environment = new HashMap<>();
 
     @BeforeEach
     void programs() throws IOException {
@@ -43,6 +47,7 @@ final class LauncherArgumentsTest {
         command.addAll(List.of(words));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("JAVA_HOME", home.resolve("java").toString());
+        builder.environment().putAll(environment);
         Process process = builder.start();
         List<String> received = new String(process.getInputStream().readAllBytes(), UTF_8)
                 .lines()
@@ -97,6 +102,26 @@ final class LauncherArgumentsTest {
         Files.writeString(lib.resolve("core.jar"), "classes");
         Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
         assertTrue(Collections.disjoint(javaArguments("run"), List.of(cache, compactHeaders)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "TRESTLE_JAVA_OPTS, '', true",
+        "TRESTLE_JAVA_OPTS, -Xmx8g, true",
+        "TRESTLE_JAVA_OPTS, -XX:MaxRAMPercentage=40, true",
+        "TRESTLE_JAVA_OPTS, -XX:+UseShenandoahGC, false",
+        "TRESTLE_JAVA_OPTS, -XX:MinHeapFreeRatio=10, false",
+        "JDK_JAVA_OPTIONS, -Xmx1g -XX:MaxTenuringThreshold=4, false",
+        "JAVA_TOOL_OPTIONS, -XX:InitiatingHeapOccupancyPercent=30, false"
+    })
+    void aHeapFollowsItsLiveDataUnlessTheOperatorTunesTheCollector(String variable, String options, boolean follows)
+            throws Exception {
+        environment.put(variable, options);
+        List<String> received = javaArguments("run");
+        for (String option : List.of(
+                "-Dheap.followsLiveData=true", "-XX:G1ExpandByPercentOfAvailable=0", "-XX:MaxTenuringThreshold=1")) {
+            assertEquals(follows, received.contains(option), option);
+        }
     }
 
     @Test
