@@ -4,6 +4,7 @@ import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
+import java.time.Duration;
 import javax.management.NotificationEmitter;
 
 /**
@@ -15,7 +16,31 @@ import javax.management.NotificationEmitter;
  * <p>Runs on the JVM's notification thread.
  */
 public final class HeapGrowthPolicy {
-    private static final String MIN_FREE_OPTION = "MinHeapFreeRatio";
+    /** The percentages of the heap that G1 leaves free at the end of a marking. */
+    enum FreeRatios {
+        IDLE(20, 30),
+        STEADY(20, 60),
+        GROWING(55, 60);
+
+        private final int min;
+        private final int max;
+
+        FreeRatios(int min, int max) {
+            this.min = min;
+            this.max = max;
+        }
+
+        /** Java rejects a maximum below the current minimum, so the minimum is lowered first. */
+        void applyTo(HotSpotDiagnosticMXBean jvm) {
+            jvm.setVMOption("MinHeapFreeRatio", Integer.toString(IDLE.min));
+            jvm.setVMOption("MaxHeapFreeRatio", Integer.toString(max));
+            jvm.setVMOption("MinHeapFreeRatio", Integer.toString(min));
+        }
+    }
+
+    /** Collections that are this rare cost almost nothing, even in a small heap. */
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(30);
+
     private static final int WINDOW_COLLECTIONS = 16;
 
     /** One marking spans about four collections, so this allows one marking per window. */
@@ -29,6 +54,7 @@ public final class HeapGrowthPolicy {
     private int history;
 
     private long previousHeapBytes;
+    private long previousNanos;
 
     HeapGrowthPolicy(int markingPercent) {
         this.markingPercent = markingPercent;
@@ -50,13 +76,11 @@ public final class HeapGrowthPolicy {
     private static void listen(HotSpotDiagnosticMXBean jvm, MemoryPoolMXBean old) {
         HeapGrowthPolicy policy = new HeapGrowthPolicy(Integer.parseInt(
                 jvm.getVMOption("InitiatingHeapOccupancyPercent").getValue()));
-        String usualRatio = jvm.getVMOption(MIN_FREE_OPTION).getValue();
-        String growthRatio = jvm.getVMOption("MaxHeapFreeRatio").getValue();
-        Runnable update = () -> {
-            boolean grows = policy.shouldGrow(
-                    old.getUsage().getUsed(), Runtime.getRuntime().totalMemory());
-            jvm.setVMOption(MIN_FREE_OPTION, grows ? growthRatio : usualRatio);
-        };
+        Runnable update = () -> policy.afterCollection(
+                        System.nanoTime(),
+                        old.getUsage().getUsed(),
+                        Runtime.getRuntime().totalMemory())
+                .applyTo(jvm);
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             if (collector.getName().equals("G1 Young Generation") && collector instanceof NotificationEmitter emitter) {
                 emitter.addNotificationListener((notification, unused) -> update.run(), null, null);
@@ -64,14 +88,19 @@ public final class HeapGrowthPolicy {
         }
     }
 
-    /** Records the sizes after a collection, and returns whether the next marking should grow the heap. */
-    boolean shouldGrow(long oldBytes, long heapBytes) {
+    /** Records the sizes after a collection, and returns the ratios for the next marking. */
+    FreeRatios afterCollection(long nanos, long oldBytes, long heapBytes) {
+        boolean isIdle = nanos - previousNanos >= IDLE_INTERVAL.toNanos();
+        previousNanos = nanos;
         boolean needsMarking = 100 * oldBytes > markingPercent * heapBytes;
         if (!needsMarking && heapBytes > SIGNIFICANT_GROWTH * previousHeapBytes) {
             history = 0;
         }
         previousHeapBytes = heapBytes;
         history = ((history << 1) | (needsMarking ? 1 : 0)) & ((1 << WINDOW_COLLECTIONS) - 1);
-        return Integer.bitCount(history) > MAX_MARKING_COLLECTIONS;
+        if (isIdle) {
+            return FreeRatios.IDLE;
+        }
+        return Integer.bitCount(history) > MAX_MARKING_COLLECTIONS ? FreeRatios.GROWING : FreeRatios.STEADY;
     }
 }
