@@ -68,8 +68,20 @@ enum PublishedTarget {
             "Ten times the clients, CPU per message", CHAT, ResultUnits.GROWTH, 1.3, Reference.STEADY_COST, "growth"),
     ROOM_CREATION("Creating a room, CPU time", MEETINGS, ResultUnits.ROOM_CREATION, 3, Reference.JOIN, "growth"),
     STORM("Reconnect storm, time", FAILOVER, ResultUnits.STORM, 0.7, Reference.PEER_CLUSTER, "reconnect-storms"),
-    WARM_STORM("Storm on warm nodes, time", FAILOVER, ResultUnits.WARM_STORM, 1, Reference.PEER_CLUSTER, "reconnect-storms"),
-    STORM_PROBE("Storm on warm nodes, p99 of a bridge's request", FAILOVER, ResultUnits.BRIDGE_PROBE, 1000, Reference.MILLIS, "reconnect-storms"),
+    WARM_STORM(
+            "Storm on warm nodes, time",
+            FAILOVER,
+            ResultUnits.WARM_STORM,
+            1,
+            Reference.PEER_CLUSTER,
+            "reconnect-storms"),
+    STORM_PROBE(
+            "Storm on warm nodes, p99 of a bridge's request",
+            FAILOVER,
+            ResultUnits.BRIDGE_PROBE,
+            1000,
+            Reference.MILLIS,
+            "reconnect-storms"),
     BRIDGE_MESSAGE(
             "Call bridge, CPU per message",
             BRIDGE,
