@@ -9,8 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -94,24 +96,37 @@ final class ReferencePagesTest {
     @Test
     void httpApi() throws IOException {
         GeneratedPage page = new GeneratedPage("http-api.md", "HTTP API", """
-                Every [command](commands.md) has a route below `/api/v2` that returns the result of the command's `--json` option. A node serves
-                the complete schemas at `/api/openapi.json`. Optional fields are in square brackets. A first `xmpp oidc set`, and other commands that
-                connect to a new server, also need that server's address and secret.
+                A node serves the complete schemas of its routes at `/api/openapi.json`. [Use the HTTP API](../how-to/use-the-api.md) covers
+                authentication and errors.
 
-                The routes below `/api/v1` serve [scripts written for Cisco Meeting Server](../how-to/use-the-api.md#use-scripts-written-for-cisco-meeting-server).
-                Their fields are optional, except that a new call needs `coSpace` and a TURN server needs one of its addresses.
+                ## /api/v2
+
+                Every [command](commands.md) has a route that returns the result of the command's `--json` option:
+
+                - **Path.** Append the command's words, without `trestle`, to `/api/v2/`, and separate them with slashes.
+                - **Method.** A read-only command uses GET, and every other one POST. A read-only command with a file as an argument also accepts POST.
+                - **Fields.** An argument has its own name, and a choice such as `<on|off>` is named `value`. An option loses its `--` and a final `-file`.
+
+                A first `xmpp oidc set`, and other commands that connect to a new server, also need that server's address and secret.
+                In these examples, optional fields are in square brackets:
                 """);
-        page.section("/api/v2").row("Method", "Path", "Fields");
-        for (ConsoleCommand<?> command : commands) {
-            String fields = Stream.concat(command.usage().arguments().stream(), command.usage().options().stream())
-                    .map(ReferencePagesTest::field)
-                    .collect(Collectors.joining(", "));
+        page.row("Command", "Request", "Fields");
+        for (String words : List.of("xmpp cluster status", "xmpp callbridge add-secret", "xmpp callbridge handover")) {
+            ConsoleCommand<?> command = commands.stream()
+                    .filter(each -> each.words().equals(words))
+                    .findFirst()
+                    .orElseThrow();
             page.row(
-                    !CommandRoute.isReadOnly(command) ? "POST" : CommandRoute.takesBody(command) ? "GET, POST" : "GET",
-                    "`" + CommandRoute.path(command) + "`",
-                    fields);
+                    "`" + command.line() + "`",
+                    (CommandRoute.isReadOnly(command) ? "`GET " : "`POST ") + CommandRoute.path(command) + "`",
+                    Stream.concat(command.usage().arguments().stream(), command.usage().options().stream())
+                            .map(ReferencePagesTest::field)
+                            .collect(Collectors.joining(", ")));
         }
-        page.section("/api/v1").row("Method", "Path", "Fields", "Description");
+        page.section("/api/v1").text("""
+                These routes serve [scripts written for Cisco Meeting Server](../how-to/use-the-api.md#use-scripts-written-for-cisco-meeting-server).
+                Their fields are optional, except that a new call needs `coSpace` and a TURN server needs one of its addresses.
+                """).row("Method", "Path", "Fields", "Description");
         for (ApiV1Operation operation : ApiV1Operation.values()) {
             page.row(
                     operation.method(),
@@ -167,20 +182,41 @@ final class ReferencePagesTest {
 
                 The file may be in UTF-8 or UTF-16, with any line endings. Flags are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`.
                 The letter case of flags and units does not matter. Enclose a value in double quotes if it contains a character such as `:`, `@`
-                or `#`. The same rules apply to included files and to the file of a standalone relay.
+                or `#`. The same rules apply to included files and to the file of a standalone relay. Each option below is shown with its default.
                 """);
-        page.row("Option and default", "Description");
-        for (OptionReference.Item item : OptionReference.read()) {
-            if (item instanceof OptionReference.Group group) {
-                String options = group.options().stream()
-                        .map(option -> "`" + option.name() + " = " + option.defaultValue() + "`")
-                        .collect(Collectors.joining("<br>"));
-                page.row(options, group.description());
-            } else if (item instanceof OptionReference.Section section) {
-                page.row("**`" + section.name() + ".*`**", section.description());
+        Map<String, List<OptionReference.Item>> sections = OptionReference.read().stream()
+                .collect(Collectors.groupingBy(ReferencePagesTest::heading, LinkedHashMap::new, Collectors.toList()));
+        sections.forEach((heading, items) -> {
+            page.section(heading);
+            if (heading.equals("trestle.rates")) {
+                page.text("""
+                        [Limits](limits.md#rates) lists these options with their defaults. `trestle.rates.NAME` sets a burst, and `trestle.rates.NAME-refill`
+                        the time in which a used burst returns. A call bridge reads its rates from its own file.
+                        """);
+            } else {
+                items.forEach(item -> page.paragraph(describe(item)));
             }
-        }
+        });
         page.verify();
+    }
+
+    /** Returns the name of the top-level section that contains an item. */
+    private static String heading(OptionReference.Item item) {
+        String name = item instanceof OptionReference.Group group
+                ? group.options().get(0).name()
+                : ((OptionReference.Section) item).name() + ".*";
+        int end = name.indexOf('.', "trestle.".length());
+        return end < 0 ? "General" : name.substring(0, end);
+    }
+
+    private static String describe(OptionReference.Item item) {
+        if (item instanceof OptionReference.Section section) {
+            return "**`" + section.name() + ".*`**<br>" + section.description();
+        }
+        OptionReference.Group group = (OptionReference.Group) item;
+        return group.options().stream()
+                .map(option -> "`" + option.name() + " = " + option.defaultValue() + "`<br>")
+                .collect(Collectors.joining("", "- ", group.description()));
     }
 
     /** The description of an alarm is the Javadoc of its constant, so a constant without Javadoc fails this test. */

@@ -57,7 +57,7 @@ final class SettingsPage {
             |---|---|
             | None | Nothing. It warns about the access that remains although the file lacks it. |
             | `--prune-managed` | What this file has managed and no longer states, even if the whole section is gone. Use this in automation. Standard input, SSH and HTTPS need `--name`. Deleting a component also ends the users' subscriptions to its contacts. |
-            | `--prune` | All that the file's sections and lists lack, whoever has created it, so `oidc {}` ends single sign-on. It keeps components, affiliations, and the spaces of users and of `/api/v1`. It also allows a new primary domain. |
+            | `--prune` | All that the file's sections and lists lack, even if a command or another file has created it, so `oidc {}` ends single sign-on. It keeps components, affiliations, and the spaces of users and of `/api/v1`. It also allows a new primary domain. |
 
             Both options also close a managed field that gives access when its line is deleted, such as `admin`, `ssh-keys`, `owner`, `anonymous` or `registration`.
             Other fields keep their values, so deleting the line `passcode` opens no space. Accounts, rooms, bans and a room's last owner always stay; [end a user's access](../how-to/users.md) with

@@ -37,22 +37,26 @@ public final class GeneratedPage {
         return this;
     }
 
+    /** Adds a paragraph or a list item, whose text is escaped like that of a cell. */
+    public void paragraph(String content) {
+        text(escape(content) + "\n");
+    }
+
     /** Adds a table row. The first row of a section is the table's heading. */
     public void row(String... cells) {
         text.append(inTable ? "|" : "\n|");
         for (String cell : cells) {
-            text.append(' ').append(escape(cell)).append(" |");
+            text.append(' ').append(escape(cell).replace("|", "\\|")).append(" |");
         }
         text.append(inTable ? "\n" : "\n|" + "---|".repeat(cells.length) + "\n");
         inTable = true;
     }
 
     /** Escapes what Markdown would interpret in running text, such as a placeholder in angle brackets. */
-    private static String escape(String cell) {
-        return MARKUP.matcher(cell)
+    private static String escape(String content) {
+        return MARKUP.matcher(content)
                 .replaceAll(
-                        match -> Matcher.quoteReplacement((match.group().length() == 1 ? "\\" : "") + match.group()))
-                .replace("|", "\\|");
+                        match -> Matcher.quoteReplacement((match.group().length() == 1 ? "\\" : "") + match.group()));
     }
 
     /** Fails if the file differs. With {@code -Dtrestle.golden=write}, the file is written first. */

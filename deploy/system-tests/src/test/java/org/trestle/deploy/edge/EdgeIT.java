@@ -27,7 +27,9 @@ import org.trestle.deploy.edge.GuestBrowser.Guest;
 /** The edge scenarios that every test run includes. */
 @Tag("browser")
 final class EdgeIT extends EdgeScenarios {
-    private static final Pattern DOCUMENTED_ROUTE = Pattern.compile("(?m)^\\| ([A-Z]+) \\| `(/api/v2/[^`]*)`");
+    /** Matches the words of a command in the reference, and whether it is read-only. */
+    private static final Pattern DOCUMENTED_COMMAND =
+            Pattern.compile("(?m)^\\| `(?:trestle )?([a-z][\\w-]*(?: [a-z][\\w-]*)*).*\\| (yes|) \\|$");
 
     /** The administrative routes that are not generated from console commands. */
     private static final List<String> OTHER_ROUTES = List.of(
@@ -89,11 +91,11 @@ final class EdgeIT extends EdgeScenarios {
         assertTrue(direct.startsWith("HTTP/1.1 200 "), direct);
 
         List<String> routes = new ArrayList<>(OTHER_ROUTES);
-        DOCUMENTED_ROUTE
-                .matcher(Files.readString(Path.of("..", "docs", "reference", "http-api.md")))
+        DOCUMENTED_COMMAND
+                .matcher(Files.readString(Path.of("..", "docs", "reference", "commands.md")))
                 .results()
-                .forEach(route -> routes.add(route.group(1) + " " + route.group(2)));
-        assertTrue(routes.size() > 100, "the reference page lists the routes");
+                .forEach(command -> routes.add((command.group(2).isEmpty() ? "POST" : "GET") + " /api/v2/" + command.group(1).replace(' ', '/')));
+        assertTrue(routes.size() > 100, "the reference page lists the commands");
         OutsideClient client = through("dmz1");
         List<String> answers = publicAnswers(client);
         for (String route : routes) {

@@ -70,7 +70,7 @@ public record NotificationConfig(
                 bundle = null
 
                 # A file with the secret for signing notifications; null sends them unsigned. The X-Trestle-Signature header contains
-                # "sha256=" followed by the hexadecimal HMAC of the body.
+                # "sha256=" followed by the hexadecimal HMAC of the body. The headers of Standard Webhooks are sent too.
                 secret-file = null
               }
             }
