@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A bash process that keeps its variables, functions and background jobs from one step of a tutorial to the next. */
 final class TutorialShell implements AutoCloseable {
@@ -21,10 +22,10 @@ final class TutorialShell implements AutoCloseable {
     private final Thread shutdownHook = new Thread(this::killProcesses);
     private int steps;
 
-    /** Starts the shell. The commands and the output of each step are kept in {@code scratch}. */
-    TutorialShell(Path scratch) throws IOException {
+    /** Starts the shell behind the command prefix {@code wrapper}. The commands and the output of each step are kept in {@code scratch}. */
+    TutorialShell(Path scratch, String... wrapper) throws IOException {
         this.scratch = scratch;
-        ProcessBuilder builder = new ProcessBuilder("bash")
+        ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of(wrapper), Stream.of("bash")).toList())
                 .directory(scratch.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(scratch.resolve("shell.out").toFile());

@@ -1,0 +1,53 @@
+package org.trestle.deploy;
+
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A code block of the manual with the output of real programs. It follows a comment with "recorded:" and its name. */
+record RecordedExample(String name, String text) {
+    /** The groups are the opening lines, their indentation, the name and the text. */
+    private static final Pattern BLOCK =
+            Pattern.compile("(?ms)^(( *)<!-- recorded: ([\\w-]+) -->\n *```\\w+\n)(.*?)(?=^ *```$)");
+
+    private static final Pattern VOLATILE = Pattern.compile(String.join(
+            "|",
+            // Fingerprints, random IDs and names, and the build
+            "\\b[0-9A-F]{2}([:-][0-9A-F]{2})+\\b(?![.Z:T-])",
+            "\\b\\p{XDigit}{8,}(-\\p{XDigit}+)*\\b",
+            "(?<=guest)\\d+|(?<=media\\d-)\\w+|(?<=instance=')[^']+",
+            "\\(commit [^)]*\\)",
+            // Times, durations and sizes
+            "(\\d{4}-\\d\\d-\\d\\dT)?\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?Z?",
+            "(\\d+ min )?[\\d.]+ (m?s|[KMG]iB)\\b",
+            "\\d\\.\\d+E\\d",
+            // A connector dials two nodes at once, and either can answer first.
+            "(?<=Connected to : )xmpp\\d,? xmpp\\d|(?<=\"node\":\")[\\d.]+",
+            // The first heartbeat of a call can precede the record of its participant.
+            "(?<=members='|seats=')\\d"));
+
+    /** The moves between a connector's two connections while it starts. Their number varies. */
+    private static final Pattern INITIAL_MOVES = Pattern.compile("(?m)^Failover +:.*");
+
+    static List<RecordedExample> findAll(String markdown) {
+        return BLOCK.matcher(markdown)
+                .results()
+                .map(block -> new RecordedExample(block.group(3), block.group(4).indent(-block.group(2).length())))
+                .toList();
+    }
+
+    /** Returns the page with the output of that name in each example. */
+    static String replaceAll(String markdown, Map<String, String> outputs) {
+        return BLOCK.matcher(markdown).replaceAll(block -> {
+            String text = outputs.getOrDefault(block.group(3), "").stripTrailing().indent(block.group(2).length());
+            return Matcher.quoteReplacement(block.group(1) + text.replaceAll("(?m) +$", ""));
+        });
+    }
+
+    /** Masks the values that differ between runs, and the spacing that depends on their width. */
+    static String withoutVolatileValues(String output) {
+        String lines = INITIAL_MOVES.matcher(output).replaceAll("");
+        return VOLATILE.matcher(lines.strip().replaceAll("\\s+", " ")).replaceAll("#");
+    }
+}
