@@ -28,6 +28,7 @@ import org.trestle.testing.Repository;
  */
 @Timeout(900)
 @Tag("system")
+@Tag("alone") // The doctor would report a busy host.
 final class ManualExamplesIT {
     private static final Path SCRIPT =
             Repository.file("deploy/system-tests/src/test/sh/manual-examples").toAbsolutePath();

@@ -22,13 +22,15 @@ record RecordedExample(String name, String text) {
             "(\\d{4}-\\d\\d-\\d\\dT)?\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?Z?",
             "(\\d+ min )?[\\d.]+ (m?s|[KMG]iB)\\b",
             "\\d\\.\\d+E\\d",
+            // The probe gets random relayed ports, and takes the other relays in any order.
+            "(?<=\\) with )[\\d.]+:\\d+|(?<=, )xmpp\\d(?= \\((UDP|TCP|TLS))|(?<=UDP |TCP |TLS )10\\.0\\.0\\.1[23]",
             // A connector dials two nodes at once, and either can answer first.
             "(?<=Connected to : )xmpp\\d,? xmpp\\d|(?<=\"node\":\")[\\d.]+",
             // The first heartbeat of a call can precede the record of its participant.
             "(?<=members='|seats=')\\d"));
 
-    /** The moves between a connector's two connections while it starts. Their number varies. */
-    private static final Pattern INITIAL_MOVES = Pattern.compile("(?m)^Failover +:.*");
+    /** Lines whose number varies: a starting connector's moves between its connections, and the progress of a drain. */
+    private static final Pattern VOLATILE_LINES = Pattern.compile("(?m)^(Failover +|client sessions):.*");
 
     static List<RecordedExample> findAll(String markdown) {
         return BLOCK.matcher(markdown)
@@ -47,7 +49,7 @@ record RecordedExample(String name, String text) {
 
     /** Masks the values that differ between runs, and the spacing that depends on their width. */
     static String withoutVolatileValues(String output) {
-        String lines = INITIAL_MOVES.matcher(output).replaceAll("");
+        String lines = VOLATILE_LINES.matcher(output).replaceAll("");
         return VOLATILE.matcher(lines.strip().replaceAll("\\s+", " ")).replaceAll("#");
     }
 }

@@ -25,6 +25,7 @@ final class RecordedExampleTest {
         "Made : 2026-12-31T10:34:26Z, Made   : 2027-01-02T03:04:05.678Z",
         "10:33:54.122 xmpp1, 23:01:02.003 xmpp1",
         "xmpp1 482bd6230960d8cb, xmpp1 7073357520eabd82",
+        "', xmpp3 (UDP 10.0.0.13 port 3478) with 10.0.0.13:27577', ', xmpp2 (UDP 10.0.0.12 port 3478) with 10.0.0.12:26677'",
         "Fingerprint : 9D-1E, Fingerprint : 00-42"
     })
     void volatileValuesMayDiffer(String one, String other) {
