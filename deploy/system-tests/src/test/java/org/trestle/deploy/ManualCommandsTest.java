@@ -46,6 +46,7 @@ final class ManualCommandsTest {
     private final List<String> commands = new ArrayList<>(LOCAL);
 
     ManualCommandsTest() throws IOException {
+        commands.addAll(List.of("xmpp help", "trestle help")); // The reference describes these outside its tables.
         DEFINITION
                 .matcher(Files.readString(ROOT.resolve("docs/reference/commands.md")))
                 .results()

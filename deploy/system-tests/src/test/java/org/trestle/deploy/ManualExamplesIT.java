@@ -67,7 +67,8 @@ final class ManualExamplesIT {
         Programs.needPythonModule("slixmpp");
         assumeTrue(Shell.tryRun("unshare", "--net", "--mount", "true").exit() == 0, "skipped: namespaces need root");
         try (TutorialShell shell = new TutorialShell(scratch, "unshare", "--net", "--mount", "--uts")) {
-            shell.run("set -o errtrace; PATH='%s/bin':$PATH; source '%s'\n".formatted(NodeProcess.DISTRIBUTION, SCRIPT));
+            shell.run(
+                    "set -o errtrace; PATH='%s/bin':$PATH; source '%s'\n".formatted(NodeProcess.DISTRIBUTION, SCRIPT));
             for (var step : STEP.matcher(Files.readString(SCRIPT)).results().toList()) {
                 shell.run(step.group() + "\n");
             }

@@ -35,14 +35,17 @@ record RecordedExample(String name, String text) {
     static List<RecordedExample> findAll(String markdown) {
         return BLOCK.matcher(markdown)
                 .results()
-                .map(block -> new RecordedExample(block.group(3), block.group(4).indent(-block.group(2).length())))
+                .map(block -> new RecordedExample(
+                        block.group(3), block.group(4).indent(-block.group(2).length())))
                 .toList();
     }
 
     /** Returns the page with the output of that name in each example. */
     static String replaceAll(String markdown, Map<String, String> outputs) {
         return BLOCK.matcher(markdown).replaceAll(block -> {
-            String text = outputs.getOrDefault(block.group(3), "").stripTrailing().indent(block.group(2).length());
+            String text = outputs.getOrDefault(block.group(3), "")
+                    .stripTrailing()
+                    .indent(block.group(2).length());
             return Matcher.quoteReplacement(block.group(1) + text.replaceAll("(?m) +$", ""));
         });
     }

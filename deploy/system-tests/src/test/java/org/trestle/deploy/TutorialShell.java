@@ -25,7 +25,8 @@ final class TutorialShell implements AutoCloseable {
     /** Starts the shell behind the command prefix {@code wrapper}. The commands and the output of each step are kept in {@code scratch}. */
     TutorialShell(Path scratch, String... wrapper) throws IOException {
         this.scratch = scratch;
-        ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of(wrapper), Stream.of("bash")).toList())
+        ProcessBuilder builder = new ProcessBuilder(
+                        Stream.concat(Stream.of(wrapper), Stream.of("bash")).toList())
                 .directory(scratch.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(scratch.resolve("shell.out").toFile());

@@ -94,7 +94,8 @@ final class EdgeIT extends EdgeScenarios {
         DOCUMENTED_COMMAND
                 .matcher(Files.readString(Path.of("..", "docs", "reference", "commands.md")))
                 .results()
-                .forEach(command -> routes.add((command.group(2).isEmpty() ? "POST" : "GET") + " /api/v2/" + command.group(1).replace(' ', '/')));
+                .forEach(command -> routes.add((command.group(2).isEmpty() ? "POST" : "GET") + " /api/v2/"
+                        + command.group(1).replace(' ', '/')));
         assertTrue(routes.size() > 100, "the reference page lists the commands");
         OutsideClient client = through("dmz1");
         List<String> answers = publicAnswers(client);
