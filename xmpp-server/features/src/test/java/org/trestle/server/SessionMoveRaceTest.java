@@ -24,6 +24,7 @@ import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.FrameType;
@@ -393,11 +394,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         moved.expectMessage("second");
     }
 
-    @Test
-    void aStandbyThatIsChosenDuringAMoveGetsTheStanzasSinceThatMove() throws Exception {
-        String id = enabled(bob);
-        TestCluster.Node next = cluster.node(2);
-        cluster.settleAll();
+    private void beginMoveWithoutState(TestCluster.Node next, String id) throws Exception {
         Function<byte[], CompletionStage<byte[]>> handover =
                 cluster.node(1).answers.get("session-copy");
         CompletableFuture<byte[]> asked = new CompletableFuture<>();
@@ -408,6 +405,30 @@ final class SessionMoveRaceTest extends ArchiveFixture {
                         request -> asked.complete(request) ? new CompletableFuture<>() : handover.apply(request));
         bob.resuming(next, newConnection(), id, 0);
         await(asked);
+    }
+
+    @Test
+    void directedPresenceDuringAnInterruptedMoveEndsWithItsSender() throws Exception {
+        String id = enabled(bob);
+        Peer carol = cluster.node(0).client("carol", "c");
+        cluster.settleAll();
+        beginMoveWithoutState(cluster.node(2), id);
+        carol.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
+        cluster.settleAll();
+        loseNode(2);
+
+        Peer moved = resumed(bob, 1, id, 0, 0);
+        moved.expectPresence(Presence.Type.AVAILABLE, carol.jid);
+        carol.closeStream();
+        moved.expectPresence(Presence.Type.UNAVAILABLE, carol.jid);
+    }
+
+    @Test
+    void aStandbyThatIsChosenDuringAMoveGetsTheStanzasSinceThatMove() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(2);
+        cluster.settleAll();
+        beginMoveWithoutState(next, id);
         sendDirectly(alice, "before");
         cluster.settleAll();
 

@@ -515,7 +515,7 @@ final class ReplicaStore implements SessionReplicas {
         synchronized (replica) {
             replica.stopFollowingLog(move.index);
         }
-        replica.whenComplete(timers).whenComplete((complete, failure) -> {
+        replica.whenComplete(timers, router).whenComplete((complete, failure) -> {
             if (failure == null) {
                 handovers.provide(move.moveId, complete, move.committed);
             } else {
@@ -539,7 +539,7 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     private void rerouteUnacknowledged(String session, SessionReplica replica) {
-        replica.whenComplete(timers)
+        replica.whenComplete(timers, router)
                 .exceptionally(failure -> replica)
                 .thenAccept(complete -> cluster.bus().loop().execute(() -> {
                     synchronized (complete) {

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
@@ -423,15 +424,15 @@ final class SessionReplica {
      * Returns this replica or, after an interrupted move, the earlier state with this replica's stanzas. Fails if that state
      * is lost. Thread-safe, but must be called only once.
      */
-    CompletionStage<SessionReplica> whenComplete(Timers timers) {
+    CompletionStage<SessionReplica> whenComplete(Timers timers, FailoverRouting router) {
         EarlierState state = earlier;
         return state == null
                 ? CompletableFuture.completedFuture(this)
-                : state.replica.thenApply(base -> appendTo(base, timers.now()));
+                : state.replica.thenApply(base -> appendTo(base, timers.now(), router));
     }
 
     /** Adds the stanzas to the earlier state, in the order in which the failed node would have sent them. */
-    private SessionReplica appendTo(SessionReplica base, Instant now) {
+    private SessionReplica appendTo(SessionReplica base, Instant now, FailoverRouting router) {
         synchronized (this) {
             List<UnacknowledgedQueue.SentStanza> queued = base.unacknowledged();
             base.unacknowledged.clear();
@@ -444,11 +445,22 @@ final class SessionReplica {
             for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(List.copyOf(buffered))) {
                 if (each.sequenceNumber() == 0 || base.duplicateFilter.isNew(each.sender(), each.sequenceNumber())) {
                     base.add(each.sent());
+                    base.trackDirectedPresence(each, router);
                 }
             }
             base.advanceLogPosition(logIndex, indexInEntry);
             base.prependFromLog(this);
             return base;
+        }
+    }
+
+    /** The failed node has replicated only the stanza. Without its sender, the session would never learn of that sender's end. */
+    private void trackDirectedPresence(StanzaAwaitingReplica routed, FailoverRouting router) {
+        if (routed.sequenceNumber() != 0 && routed.sent().stanza() instanceof Presence presence) {
+            PresenceSender sender = router.trackedSenderOf(presence, routed.sender());
+            if (sender != null) {
+                present(presence.type() == Presence.Type.AVAILABLE, sender);
+            }
         }
     }
 

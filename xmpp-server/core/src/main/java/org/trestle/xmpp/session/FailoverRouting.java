@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -44,6 +45,10 @@ public interface FailoverRouting {
 
     /** Returns the senders whose available presence the session has received. */
     Set<PresenceSender> presenceSenders(ClientSession session);
+
+    /** Returns the sender that a session tracks for a routed presence, or null if it tracks none. Thread-safe. */
+    @Nullable
+    PresenceSender trackedSenderOf(Presence presence, String sequenceId);
 
     /**
      * Restores the record of which senders' available presence a migrated session has received. The session gets

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -81,6 +82,11 @@ public final class FailoverRouter implements FailoverRouting {
     @Override
     public Set<PresenceSender> presenceSenders(ClientSession session) {
         return presenceTracker.presenceSenders(session);
+    }
+
+    @Override
+    public @Nullable PresenceSender trackedSenderOf(Presence presence, String sequenceId) {
+        return presenceTracker.trackedSenderOf(presence, sequenceId);
     }
 
     @Override

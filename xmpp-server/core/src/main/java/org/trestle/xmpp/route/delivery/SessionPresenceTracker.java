@@ -204,6 +204,17 @@ public final class SessionPresenceTracker {
         }
     }
 
+    @Nullable
+    PresenceSender trackedSenderOf(Presence presence, String sequenceId) {
+        Jid from = presence.from();
+        if (from == null || !presence.isAvailability() || senders.isRemote().test(from.domain())) {
+            return null;
+        }
+        return new PresenceSender(
+                from.toString(),
+                senderOf(new Envelope(presence, null, 1, sequenceId, 0)).session());
+    }
+
     Set<PresenceSender> presenceSenders(ClientSession session) {
         Set<PresenceSender> all = new HashSet<>();
         index.forEach(
