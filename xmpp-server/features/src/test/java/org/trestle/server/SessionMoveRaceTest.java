@@ -410,7 +410,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     @Test
     void directedPresenceDuringAnInterruptedMoveEndsWithItsSender() throws Exception {
         String id = enabled(bob);
-        Peer carol = cluster.node(0).client("carol", "c");
+        Peer carol = cluster.node(2).client("carol", "c");
         cluster.settleAll();
         beginMoveWithoutState(cluster.node(2), id);
         carol.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
@@ -419,7 +419,6 @@ final class SessionMoveRaceTest extends ArchiveFixture {
 
         Peer moved = resumed(bob, 1, id, 0, 0);
         moved.expectPresence(Presence.Type.AVAILABLE, carol.jid);
-        carol.closeStream();
         moved.expectPresence(Presence.Type.UNAVAILABLE, carol.jid);
     }
 

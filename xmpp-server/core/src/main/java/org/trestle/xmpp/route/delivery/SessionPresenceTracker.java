@@ -198,7 +198,14 @@ public final class SessionPresenceTracker {
                 && (removed == null || !broadcasts().announcesEndOf(removed, session))) {
             // The entry stays until the delivery, so that a session that moves meanwhile takes it along.
             Presence unavailable = Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to());
-            unavailableSender.accept(session, new Envelope(unavailable, null, 0, from.session(), 0));
+            Runnable send =
+                    () -> unavailableSender.accept(session, new Envelope(unavailable, null, 0, from.session(), 0));
+            if (session.loop().inEventLoop()) {
+                // The caller may be restoring the session, which has already drained its buffer but cannot send yet.
+                session.lifecycle().whenRestored(send);
+            } else {
+                send.run();
+            }
         } else {
             index.remove(from, watcher);
         }
