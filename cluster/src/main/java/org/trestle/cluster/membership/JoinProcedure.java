@@ -199,6 +199,10 @@ final class JoinProcedure {
                 new MembershipJournal.Entry(MembershipJournal.Kind.JOIN, BEGUN, facts(arguments));
         MembershipStepRunner steps = new MembershipStepRunner(host.files(), crashes, arguments.progress());
         steps.work("join: key", "", () -> {
+            if (journal.read() != null) {
+                // A disk error may have ended the last attempt after it had moved this node's own data away.
+                directories.unswap(directories.former, CrashPoint.NONE);
+            }
             if (!same) {
                 DurableFiles.deleteTree(directories.next);
             }

@@ -98,7 +98,7 @@ final class LeaveProcedure {
         if (unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
                 && !unfinished.done().equals(BEGUN)) {
-            return unfinished.done().equals(CONFIRMED) ? restart(progress) : restoreTables(progress);
+            return unfinished.done().equals(CONFIRMED) ? restart(progress) : startAlone(progress);
         }
         ClusterStatus status = host.status();
         if (!status.clustered() && !expelled && status.peers().size() <= 1) {
@@ -219,15 +219,22 @@ final class LeaveProcedure {
                         "leave: rename",
                         "",
                         () -> exchange(directories, host.timers().now(), host.random(), crashes))
-                .work("leave: commit", "", () -> {
-                    MembershipJournal.Entry confirmed = Objects.requireNonNull(journal.read());
-                    journal.write(confirmed.after(SWAPPED));
-                    host.refuseClients(TakeoverProcedure.isTakeover(confirmed));
+                .work(
+                        "leave: commit",
+                        "",
+                        () -> journal.write(
+                                Objects.requireNonNull(journal.read()).after(SWAPPED)))
+                .end()
+                .thenCompose(swapped -> startAlone(progress));
+    }
+
+    /** Opens the new log, unless an earlier attempt has done that, and runs the remaining steps. */
+    private CompletionStage<Void> startAlone(Consumer<String> progress) {
+        return new MembershipStepRunner(host.files(), crashes, progress)
+                .then("leave: open", "starting as a stand-alone node", () -> {
+                    host.refuseClients(TakeoverProcedure.isTakeover(journal.read()));
+                    return host.start(ReplicatedLogFactory.Start.BOOTSTRAP);
                 })
-                .then(
-                        "leave: open",
-                        "starting as a stand-alone node",
-                        () -> host.start(ReplicatedLogFactory.Start.BOOTSTRAP))
                 .end()
                 .thenCompose(open -> restoreTables(progress));
     }

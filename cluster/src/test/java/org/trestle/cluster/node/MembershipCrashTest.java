@@ -24,7 +24,7 @@ final class MembershipCrashTest {
      * The files that do not distinguish states here: temporary ones, the contents of discarded directories, and those of the log,
      * which {@code LogCrashTest} covers.
      */
-    private static final String DISREGARDED = ".*\\.new|cluster\\.(old|left)/.+|.*/log/(?!node$).+|time|\\.disk-probe";
+    static final String DISREGARDED = ".*\\.new|cluster\\.(old|left)/.+|.*/log/(?!node$).+|time|\\.disk-probe";
 
     private static void forEachCrash(
             FileRecording<Boolean> recording, Path directory, FileRecording.Step<Boolean> check) throws IOException {
