@@ -25,7 +25,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     public static final String THREE_NODES = "Trestle, three nodes";
 
-    private static final int CONNECTOR = 5347;
+    /** A connector of 1.1.0 listens only on 127.0.0.1, so each network adds its number to these two ports. */
+    private static final int CONNECTOR = 25500;
+
+    private static final int CONNECTOR_CLIENTS = 25800;
 
     private static final int CLIENTS = 25222;
     private static final int COMPONENTS = 25223;
@@ -209,7 +212,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     /** Returns the address at which this cluster's connector accepts components. */
     public InetSocketAddress connector() {
-        return new InetSocketAddress(settings.host(0), CONNECTOR);
+        return new InetSocketAddress("127.0.0.1", CONNECTOR + settings.network());
     }
 
     public Path connectorLog() {
@@ -229,7 +232,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                 Files.readString(Path.of(config))
                         .replaceFirst(
                                 "(?m)^ *nodes = .*",
-                                "nodes = " + addresses + ", listen = [\"" + settings.host(0) + "\"]"));
+                                "nodes = " + addresses + ", component-port = "
+                                        + connector().getPort() + ", client-port = "
+                                        + (CONNECTOR_CLIENTS + settings.network())));
         ServerProcess connector = new ServerProcess();
         ProcessBuilder program =
                 new ProcessBuilder(distribution.resolve("bin/trestle").toString(), "connector", "--config", config);
