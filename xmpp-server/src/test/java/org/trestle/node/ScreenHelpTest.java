@@ -19,6 +19,7 @@ import org.trestle.runtime.shell.Terminal;
 /** Tests the help on a terminal. The dialogues test its form in a pipe. */
 final class ScreenHelpTest {
     private static final CommandDispatcher COMMANDS = Capabilities.commands();
+    private static final List<HelpTopic> TOPICS = HelpTopic.all(COMMANDS.commands());
 
     private record Screen(StringBuilder text, boolean isScreen) implements Terminal {
         @Override
@@ -75,7 +76,7 @@ final class ScreenHelpTest {
 
     @Test
     void everyTopicIsListedAndHasAValidExample() throws IOException {
-        for (HelpTopic topic : HelpTopic.ALL) {
+        for (HelpTopic topic : TOPICS) {
             String help = topic.words().startsWith("xmpp ") ? "xmpp help" : "trestle help";
             String name = topic.words().replace("xmpp ", "");
             assertTrue(
@@ -95,9 +96,7 @@ final class ScreenHelpTest {
             if (!command.words().equals("xmpp")) {
                 assertEquals(
                         1,
-                        HelpTopic.ALL.stream()
-                                .filter(topic -> topic.contains(command))
-                                .count(),
+                        TOPICS.stream().filter(topic -> topic.contains(command)).count(),
                         command.words());
                 assertTrue(
                         narrow("trestle help " + command.words())

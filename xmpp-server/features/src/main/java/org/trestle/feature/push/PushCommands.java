@@ -7,6 +7,7 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.HelpTopic;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
@@ -25,12 +26,18 @@ final class PushCommands {
 
     static List<CommandDefinition<PushCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.readOnly(
-                        "xmpp push content",
-                        "",
-                        "shows whether push notifications contain the sender and the text",
-                        CONTENT,
-                        PushCommands::show),
+                CommandDefinition.introducing(
+                        HelpTopic.of(
+                                "xmpp push",
+                                "Messages",
+                                "Controls what push notifications contain.",
+                                "xmpp push content disable"),
+                        CommandDefinition.readOnly(
+                                "xmpp push content",
+                                "",
+                                "shows whether push notifications contain the sender and the text",
+                                CONTENT,
+                                PushCommands::show)),
                 CommandDefinition.change(
                         "xmpp push content enable",
                         "",

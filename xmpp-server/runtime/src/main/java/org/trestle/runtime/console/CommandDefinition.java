@@ -3,6 +3,7 @@ package org.trestle.runtime.console;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -18,6 +19,7 @@ import org.trestle.runtime.shell.ConsoleException;
  * @param permission the permission that the caller needs
  * @param result the fields of the result
  * @param scope what the command may change
+ * @param topic the topic that the command adds to the help, or null
  */
 public record CommandDefinition<T, R>(
         String words,
@@ -26,7 +28,8 @@ public record CommandDefinition<T, R>(
         ConsoleCommand.Permission permission,
         OutputFields<R> result,
         Handler<T, R> handler,
-        Function<T, ChangeScope> scope) {
+        Function<T, ChangeScope> scope,
+        @Nullable HelpTopic topic) {
     private CommandDefinition(
             String words,
             Usage usage,
@@ -34,7 +37,7 @@ public record CommandDefinition<T, R>(
             ConsoleCommand.Permission permission,
             OutputFields<R> result,
             Handler<T, R> handler) {
-        this(words, usage, summary, permission, result, handler, target -> ChangeScope.Fixed.SETTINGS_SECTIONS);
+        this(words, usage, summary, permission, result, handler, target -> ChangeScope.Fixed.SETTINGS_SECTIONS, null);
     }
 
     /** Executes a command on an instance; usually an unbound method reference. May block. */
@@ -94,7 +97,21 @@ public record CommandDefinition<T, R>(
                 command.permission,
                 command.result,
                 command.handler,
-                command.scope);
+                command.scope,
+                command.topic);
+    }
+
+    /** Adds a topic to the help. One command of a new group does this. */
+    public static <T, R> CommandDefinition<T, R> introducing(HelpTopic topic, CommandDefinition<T, R> command) {
+        return new CommandDefinition<>(
+                command.words,
+                command.usage,
+                command.summary,
+                command.permission,
+                command.result,
+                command.handler,
+                command.scope,
+                topic);
     }
 
     /** Declares what a command may change. */
@@ -108,25 +125,30 @@ public record CommandDefinition<T, R>(
     }
 
     private CommandDefinition<T, R> with(Function<T, ChangeScope> declared) {
-        return new CommandDefinition<>(words, usage, summary, permission, result, handler, declared);
+        return new CommandDefinition<>(words, usage, summary, permission, result, handler, declared, topic);
     }
 
     /** Returns a command that can be described, but fails when it is run. */
     public ConsoleCommand<R> unbound() {
-        return new ConsoleCommand<>(words, usage, summary, permission, result, request -> {
+        return toCommand(ChangeScope.Fixed.NOTHING, request -> {
             throw new ConsoleException("no node is running");
         });
     }
 
     private ConsoleCommand<R> boundTo(T target) {
+        return toCommand(scope.apply(target), request -> handler.run(target, request));
+    }
+
+    private ConsoleCommand<R> toCommand(ChangeScope changes, ConsoleCommand.Action<R> action) {
         return new ConsoleCommand<>(
                 words,
                 usage,
                 summary,
                 permission,
                 result,
-                request -> handler.run(target, request),
-                scope.apply(target),
+                action,
+                topic,
+                changes,
                 ConsoleCommand.ChangeDetector.ALWAYS);
     }
 }

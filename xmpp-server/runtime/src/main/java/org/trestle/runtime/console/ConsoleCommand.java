@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
@@ -26,6 +27,7 @@ public record ConsoleCommand<R>(
         Permission permission,
         OutputFields<R> result,
         Action<R> action,
+        @Nullable HelpTopic topic,
         ChangeScope scope,
         ChangeDetector changes) {
     /** Is called before a command runs, and returns the test of whether it has changed something. */
@@ -92,12 +94,13 @@ public record ConsoleCommand<R>(
                 permission,
                 result,
                 action,
+                null,
                 ChangeScope.Fixed.SETTINGS_SECTIONS,
                 ChangeDetector.ALWAYS);
     }
 
     public ConsoleCommand<R> with(ChangeDetector detector) {
-        return new ConsoleCommand<>(words, usage, summary, permission, result, action, scope, detector);
+        return new ConsoleCommand<>(words, usage, summary, permission, result, action, topic, scope, detector);
     }
 
     /** Creates a read-only command. */

@@ -24,7 +24,11 @@ record HelpPage(String text, List<ConsoleCommand<?>> commands) {
     static HelpPage of(CommandMatcher matcher, List<String> typed, String options, @Nullable ScreenHelp screen)
             throws ConsoleException {
         List<ConsoleCommand<?>> shown = matcher.under(typed);
-        HelpTopic topic = HelpTopic.named(typed);
+        List<HelpTopic> topics = HelpTopic.all(matcher.under(List.of()));
+        HelpTopic topic = topics.stream()
+                .filter(each -> each.words().equals(String.join(" ", typed)))
+                .findFirst()
+                .orElse(null);
         if (topic != null && (screen != null || shown.isEmpty())) {
             shown = matcher.under(List.of()).stream().filter(topic::contains).toList();
         }
@@ -43,7 +47,8 @@ record HelpPage(String text, List<ConsoleCommand<?>> commands) {
         }
         boolean isOverview = typed.isEmpty() || typed.equals(List.of("xmpp"));
         return new HelpPage(
-                isOverview ? screen.overview(!typed.isEmpty()) : screen.page(topic, shown, selected, notes), shown);
+                isOverview ? screen.overview(topics, !typed.isEmpty()) : screen.page(topic, shown, selected, notes),
+                shown);
     }
 
     private static String fileOptions(ConsoleCommand<?> command) {

@@ -2,7 +2,6 @@ package org.trestle.runtime.console;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A subject of the help on a terminal. Every command but the bare {@code xmpp} belongs to exactly one.
@@ -12,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param groups the first words of the topic's commands
  */
 public record HelpTopic(String words, String category, String summary, String example, List<String> groups) {
-    public static final List<HelpTopic> ALL = List.of(
+    /** The topics that no command {@linkplain CommandDefinition#introducing introduces}. */
+    private static final List<HelpTopic> BUILT_IN = List.of(
             of(
                     "xmpp server",
                     "Server",
@@ -91,7 +91,6 @@ public record HelpTopic(String words, String category, String summary, String ex
                     "xmpp room create team@conference.example.com --owner alice",
                     "muc"),
             of("xmpp archive", "Messages", "Controls whether messages are archived.", "xmpp archive on"),
-            of("xmpp push", "Messages", "Controls what push notifications contain.", "xmpp push content disable"),
             of(
                     "xmpp pubsub",
                     "Messages",
@@ -150,7 +149,7 @@ public record HelpTopic(String words, String category, String summary, String ex
             of("support", "Operators", "Collects diagnostics from all nodes.", "trestle support bundle"));
 
     /** @param more the second words of further {@code xmpp} commands that belong to the topic */
-    private static HelpTopic of(String words, String category, String summary, String example, String... more) {
+    public static HelpTopic of(String words, String category, String summary, String example, String... more) {
         return new HelpTopic(
                 words,
                 category,
@@ -160,12 +159,11 @@ public record HelpTopic(String words, String category, String summary, String ex
                         .toList());
     }
 
-    static @Nullable HelpTopic named(List<String> typed) {
-        String words = String.join(" ", typed);
-        return ALL.stream()
-                .filter(topic -> topic.words.equals(words))
-                .findFirst()
-                .orElse(null);
+    /** Returns all topics of a program with these commands. */
+    public static List<HelpTopic> all(List<ConsoleCommand<?>> commands) {
+        return Stream.concat(
+                        BUILT_IN.stream(), commands.stream().flatMap(command -> Stream.ofNullable(command.topic())))
+                .toList();
     }
 
     public boolean contains(ConsoleCommand<?> command) {

@@ -43,10 +43,10 @@ final class ScreenHelp {
     }
 
     /** Returns the overview of {@code xmpp}, or else of {@code trestle}. */
-    String overview(boolean ofXmpp) {
+    String overview(List<HelpTopic> topics, boolean ofXmpp) {
         String program = ofXmpp ? XMPP : "trestle";
         text.append(MAIN_COMMANDS).append("\nTopics (\"" + program + " help TOPIC\"):\n");
-        HelpTopic.ALL.stream()
+        topics.stream()
                 .filter(topic -> topic.words().startsWith(XMPP) == ofXmpp)
                 .collect(Collectors.groupingBy(
                         HelpTopic::category,

@@ -30,6 +30,7 @@ public record UserNameArguments(Supplier<@Nullable String> primaryDomain, Predic
                 command.permission(),
                 command.result(),
                 request -> command.action().run(completed(command.usage(), request)),
+                command.topic(),
                 command.scope(),
                 command.changes());
     }
