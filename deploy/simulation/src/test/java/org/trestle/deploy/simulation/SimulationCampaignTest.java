@@ -64,19 +64,11 @@ class SimulationCampaignTest {
         }
     }
 
-    /** The excluded defects need 40 to 200 seeds, so only {@code deploy/simulate} looks for them. {@code NO_LEASE} has its own test. */
+    /** {@code MovedJidTest} covers the rebind guard, whose races are too rare here, and {@link InstanceSimulationTest} the leases. */
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
-            names = {
-                "NO_WAIT_FOR_FORWARDING",
-                "NO_EARLY_RETURN_OF_FRAMES",
-                "NO_REBIND_GUARD",
-                "NO_LINK_FILTER",
-                "NO_LEASE",
-                "NO_LEASE_FENCE",
-                "NO_LEASE_ERRORS"
-            })
+            names = {"NO_REBIND_GUARD", "NO_LEASE", "NO_LEASE_FENCE", "NO_LEASE_ERRORS"})
     void anInjectedDefectIsFound(Defect defect) {
         boolean isFound = LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed -> Theme.of(seed) == themeOf(defect))
@@ -94,7 +86,7 @@ class SimulationCampaignTest {
             case EARLY_STANZA_SENT_BACK, MOVE_NOT_SETTLED -> Theme.LAGGING_NODE;
             case ARCHIVED_MESSAGE_OVERTAKES, NO_WAIT_BETWEEN_PATHS, NO_WAIT_FOR_LOG_QUEUE -> Theme.OVERLOAD;
             case NO_FENCING, PRESENCE_NOT_REPLAYED -> Theme.ISOLATED_NODE;
-            case INTERRUPTED_MOVE_ENDS_SESSION, NO_ARCHIVE_SENDERS -> Theme.INTERRUPTED_MOVE;
+            case INTERRUPTED_MOVE_ENDS_SESSION, NO_ARCHIVE_SENDERS, NO_WAIT_FOR_FORWARDING -> Theme.INTERRUPTED_MOVE;
             case COMPONENT_STANZAS_DROPPED, COMPONENT_NOT_AWAITED, QUEUE_ACKNOWLEDGES_WAITING, DEPARTURES_NOT_DERIVED ->
                 Theme.BRIDGE_FAILOVER;
             case NO_CONNECTOR_FILTER,
