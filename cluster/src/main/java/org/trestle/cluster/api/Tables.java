@@ -156,7 +156,7 @@ public interface Tables {
     CompletionStage<Void> awaitAppliedEverywhere();
 
     /**
-     * Like {@link #awaitAppliedEverywhere()}, but also waits for the slow members that match {@code evenIfSlow}, which is
+     * Like {@link #awaitAppliedEverywhere()}, but also waits for the slow or silent members that match {@code evenIfSlow}, which is
      * called on any thread.
      */
     default CompletionStage<Void> awaitAppliedEverywhere(Predicate<NodeId> evenIfSlow) {

@@ -446,9 +446,10 @@ public final class Liveness implements AutoCloseable {
             if (!member.equals(transport.self())
                     && pings.applied(member) < index
                     && !members.isWitness(member)
+                    && mayServe(member)
                     && (member.equals(owner)
-                            ? mayServe(member)
-                            : reachable(member, now) && (!slowMembers.isSlow(member) || evenIfSlow.test(member)))) {
+                            || (reachable(member, now) && !slowMembers.isSlow(member))
+                            || evenIfSlow.test(member))) {
                 return false;
             }
         }
@@ -463,7 +464,7 @@ public final class Liveness implements AutoCloseable {
     private boolean reachable(NodeId member, long now) {
         long lastContact = pings.lastHeard(member);
         long maxSilence = Math.min(pingInterval.toNanos() * 3, lease.lease().toNanos() * 2 / 5);
-        return lastContact != 0 && now - lastContact < maxSilence && mayServe(member);
+        return lastContact != 0 && now - lastContact < maxSilence;
     }
 
     /**
@@ -474,7 +475,7 @@ public final class Liveness implements AutoCloseable {
         return awaitAppliedEverywhere(index, member -> false);
     }
 
-    /** Like {@link #awaitAppliedEverywhere(long)}, but also waits for the slow members that match {@code evenIfSlow}. */
+    /** Like {@link #awaitAppliedEverywhere(long)}, but also waits for the slow or silent members that match {@code evenIfSlow}. */
     public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
         timeMembers(index);
         return waiting.await(index, () -> isAppliedEverywhere(index, null, evenIfSlow), lease.lease());

@@ -17,7 +17,7 @@ public interface ApplyBarrier {
         return awaitAppliedEverywhere(index);
     }
 
-    /** Like {@link #awaitAppliedEverywhere(long)}, but also waits for the slow members that match {@code evenIfSlow}. */
+    /** Like {@link #awaitAppliedEverywhere(long)}, but also waits for the slow or silent members that match {@code evenIfSlow}. */
     default CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
         return awaitAppliedEverywhere(index);
     }

@@ -242,6 +242,16 @@ final class LivenessTest {
     }
 
     @Test
+    void aCallerThatNeedsAMemberWaitsThroughItsShortSilence() {
+        LivenessCluster watched = serving(7);
+        LivenessCluster.Process process = watched.at(leader(watched));
+        watched.cluster.network().cut(process.node().id(), TestCluster.id(follower(watched)));
+        watched.cluster.timers().after(Duration.ofMillis(1300), watched.cluster.network()::heal);
+        long millis = waitMillis(watched, process, true);
+        assertTrue(millis > 250 && millis < 1500, "waited for " + millis + " ms");
+    }
+
+    @Test
     void aSlowFollowerDelaysOnlyTheCallersThatNeedIt() {
         LivenessCluster watched = serving(7);
         LivenessCluster.Process process = watched.at(leader(watched));
