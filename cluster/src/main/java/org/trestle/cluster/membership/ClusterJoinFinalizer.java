@@ -75,8 +75,8 @@ final class ClusterJoinFinalizer {
                                         .build()))
                 .work("join: clean", "", directories::discardFormer)
                 .work("join: done", "this node is a member and votes", () -> {
+                    host.notice(null); // After a failed flush the journal is gone, so no later attempt would get here.
                     journal.clear();
-                    host.notice(null);
                     LOG.info("joined the cluster as node={}", host.self());
                 })
                 .end();
