@@ -51,9 +51,4 @@ public final class OneToOneChatTraffic implements ClosedLoopTrafficSource {
         delivered = whenDelivered;
         sender.send(message(recipient, "chat", ++sent));
     }
-
-    /** Returns the number of messages sent so far. */
-    public long sent() {
-        return sent;
-    }
 }
