@@ -146,14 +146,49 @@ final class PreVotePolicy {
         // Treat the current leader as lost from now on. Otherwise this node could grant the pre-vote and then refuse
         // the candidate's actual vote request.
         clock.giveUpLeader();
-        Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
-        if (last != null
-                && (request.lastLogTerm() == last.entry().term()
-                        ? request.lastLogIndex() < last.index()
-                        : request.lastLogTerm() < last.entry().term())) {
+        boolean isStale = lacksOwnEntries(request.lastLogIndex(), request.lastLogTerm());
+        if (isStale) {
             staleCandidate.run();
         }
+        if (isLearner()) {
+            return CompletableFuture.completedFuture(pollResponse(!isStale && request.term() >= raft.getTerm()));
+        }
         return raft.getRaftRole().onPoll(request);
+    }
+
+    private boolean lacksOwnEntries(long lastIndex, long lastTerm) {
+        Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
+        return last != null
+                && (lastTerm == last.entry().term()
+                        ? lastIndex < last.index()
+                        : lastTerm < last.entry().term());
+    }
+
+    /**
+     * Returns whether this node is joining, and has entries. Only a candidate whose log has this node's promotion asks for its vote,
+     * and may need it to send that entry. Atomix refuses such a request.
+     */
+    private boolean isLearner() {
+        return raft.getRole() == RaftServer.Role.PROMOTABLE
+                && raft.getLogWriter().getLastEntry() != null;
+    }
+
+    private CompletableFuture<VoteResponse> voteAsLearner(VoteRequest request) {
+        boolean isNewTerm = request.term() > raft.getTerm();
+        raft.setTerm(request.term());
+        boolean grants = isNewTerm && !lacksOwnEntries(request.lastLogIndex(), request.lastLogTerm());
+        if (grants) {
+            raft.setLastVotedFor(request.candidate());
+        }
+        return voteResponse(grants);
+    }
+
+    private CompletableFuture<VoteResponse> voteResponse(boolean voted) {
+        return CompletableFuture.completedFuture(VoteResponse.builder()
+                .withStatus(RaftResponse.Status.OK)
+                .withTerm(raft.getTerm())
+                .withVoted(voted)
+                .build());
     }
 
     /** @param isSuccessor whether the leader of the previous term has stepped down in favor of the candidate */
@@ -166,13 +201,9 @@ final class PreVotePolicy {
                 || !isMember(request.candidate())
                 || !guards.mayVote(
                         request.term(), request.candidate(), request.lastLogIndex(), request.lastLogTerm())) {
-            return CompletableFuture.completedFuture(VoteResponse.builder()
-                    .withStatus(RaftResponse.Status.OK)
-                    .withTerm(raft.getTerm())
-                    .withVoted(false)
-                    .build());
+            return voteResponse(false);
         }
-        return raft.getRaftRole().onVote(request).thenApply(response -> {
+        return (isLearner() ? voteAsLearner(request) : raft.getRaftRole().onVote(request)).thenApply(response -> {
             if (response.voted()) {
                 guards.voted(request.term(), request.candidate());
                 recentVote = request;
@@ -212,10 +243,14 @@ final class PreVotePolicy {
     }
 
     private PollResponse refusePoll() {
+        return pollResponse(false);
+    }
+
+    private PollResponse pollResponse(boolean accepted) {
         return PollResponse.builder()
                 .withStatus(RaftResponse.Status.OK)
                 .withTerm(raft.getTerm())
-                .withAccepted(false)
+                .withAccepted(accepted)
                 .build();
     }
 }

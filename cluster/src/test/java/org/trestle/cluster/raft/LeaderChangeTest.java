@@ -71,6 +71,23 @@ final class LeaderChangeTest {
     }
 
     @Test
+    void aJoinerVotesAlthoughItHasNotLearnedOfItsPromotion(@TempDir Path directory) {
+        withCluster(directory, () -> {
+            cluster.kill(node(3));
+            cluster.network.faults((subject, request, answer) ->
+                    raft(1).getCluster().getQuorum() == 3 ? new Fate(0, Duration.ZERO) : Fate.ORDINARY);
+            cluster.start(4, Start.JOIN).log().join(List.of(node(1).id));
+            scenario.until(() -> raft(1).getCluster().getQuorum() == 3
+                    && !node(1).log().status().leading());
+            assertEquals(RaftServer.Role.PROMOTABLE, raft(4).getRole());
+
+            cluster.network.faults((subject, request, answer) -> Fate.ORDINARY);
+            scenario.until(() -> raft(4).getRole() == RaftServer.Role.FOLLOWER);
+            scenario.commit(node(4), 1);
+        });
+    }
+
+    @Test
     void aRemovalThatWasNeverCommittedIsUndone(@TempDir Path directory) {
         withCluster(directory, () -> {
             node(1).log().remove(node(3).id);
