@@ -4,6 +4,8 @@ import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,12 +48,17 @@ public final class ServerProcess {
         }
     }
 
-    /** Waits until the file exists. Throws if the process exits or three minutes pass. */
-    public void awaitFile(Path file) throws IOException {
+    /** Like {@link #awaitPort}, for a Unix socket. Its file exists before it accepts connections. */
+    public void awaitSocket(Path file) throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
-        while (!Files.exists(file)) {
-            if (process == null || awaitExit(process, 100) || System.nanoTime() > until) {
-                throw new IOException(file + " was not created; see " + log);
+        while (true) {
+            try {
+                SocketChannel.open(UnixDomainSocketAddress.of(file)).close();
+                return;
+            } catch (IOException notYet) {
+                if (process == null || awaitExit(process, 100) || System.nanoTime() > until) {
+                    throw new IOException("nothing listens on " + file + "; see " + log, notYet);
+                }
             }
         }
     }

@@ -136,7 +136,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         }
         for (int i = 0; i < nodes.size(); i++) {
             nodes.get(i).awaitPort(new InetSocketAddress(settings.host(i), COMPONENTS));
-            nodes.get(i).awaitFile(data(i).resolve("admin.sock"));
+            nodes.get(i).awaitSocket(data(i).resolve("admin.sock"));
         }
     }
 
@@ -180,7 +180,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         Files.deleteIfExists(data(node).resolve("admin.sock"));
         launch(node);
         nodes.get(node).awaitPort(new InetSocketAddress(settings.host(node), COMPONENTS));
-        nodes.get(node).awaitFile(data(node).resolve("admin.sock"));
+        nodes.get(node).awaitSocket(data(node).resolve("admin.sock"));
     }
 
     /** Sets variables for each node, and for a connector that prefers it. A value is appended to one that this process has. */

@@ -60,7 +60,7 @@ final class SiteCluster implements AutoCloseable {
             launch(member.getKey(), member.getValue(), options);
         }
         for (var member : members.entrySet()) {
-            member.getValue().awaitFile(data(member.getKey()).resolve("admin.sock"));
+            member.getValue().awaitSocket(data(member.getKey()).resolve("admin.sock"));
         }
         Host first = servers.get(0);
         console().form(DOMAIN, first.address());
