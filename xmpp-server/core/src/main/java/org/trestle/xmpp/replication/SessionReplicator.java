@@ -171,7 +171,14 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
             standby = next;
         }
         failoverPossible = next != null || (failoverPossible && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS);
-        if (next != null) {
+        if (next != null && retiring != null) {
+            // A rebalance holds the selector's lock, which the apply thread needs, so it must not start a commit.
+            cluster.bus().loop().execute(() -> {
+                if (next.equals(standby)) {
+                    replicateAll(next);
+                }
+            });
+        } else if (next != null) {
             replicateAll(next);
         } else {
             byLoop.forEach((loop, batcher) -> loop.execute(batcher::reset));
