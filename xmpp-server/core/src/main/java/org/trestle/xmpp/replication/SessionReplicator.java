@@ -81,6 +81,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     private final Object standbyChange = new Object();
     private volatile boolean closed;
+
+    /** Keeps the listener's registration, which holds the selector's lock, from starting a commit. */
+    private volatile boolean hasServed;
+
     private volatile boolean draining;
     private volatile boolean hasPeers;
     private volatile boolean failoverPossible;
@@ -190,6 +194,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * snapshots of all its sessions to its own standby.
      */
     void onServing() {
+        hasServed = true;
         hasPeers = cluster.status().servers().size() > 1;
         publishEligibility();
         Standby current = standby;
@@ -221,7 +226,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * standby is then responsible for its sessions.
      */
     private void replicateAll(Standby to) {
-        if (!cluster.serving()) {
+        if (!hasServed || !cluster.serving()) {
             return;
         }
         forAllLoops(
