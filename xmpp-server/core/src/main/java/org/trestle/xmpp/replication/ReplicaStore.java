@@ -47,7 +47,7 @@ final class ReplicaStore implements SessionReplicas {
     /** The record of a stanza for a session that is still being restored. It requires feature level 6. */
     static final int BUFFERED = 17;
 
-    /** A replica is removed when two cleanups in a row find it unused. Frames and moves that are under way take less time. */
+    /** A replica is removed when two cleanups in a row find it unused. Frames and moves that are in flight take less time. */
     private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(15);
 
     private final Cluster cluster;
