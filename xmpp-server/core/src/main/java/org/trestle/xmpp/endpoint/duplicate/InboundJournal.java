@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeSet;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.ElementFilter;
 import org.trestle.protocol.stanza.Iq;
@@ -146,6 +147,14 @@ public final class InboundJournal {
     /** Starts the time in which the peer resends, because it has just resumed. */
     public void onResumed(long nanos) {
         lastResendNanos = nanos;
+    }
+
+    /** Adds the stanzas that only another replica of the same connection's journal has. */
+    public void fillGapsFrom(InboundJournal other) {
+        TreeSet<Entry> all = new TreeSet<>((first, second) -> Integer.signum(first.position - second.position));
+        all.addAll(received);
+        all.addAll(other.received);
+        received = new ArrayDeque<>(all);
     }
 
     /** Returns a journal that gives new stanzas the same numbers, and recognizes no earlier ones. */

@@ -36,11 +36,13 @@ final class InboundStreamReplicas {
         InboundStreamState state = InboundStreamState.read(update);
         boolean isSnapshot = update.readBoolean();
         InboundStreamState known = states.get(key);
-        if (known != null && (isSnapshot ? known.isNewerThan(state) : !state.isNewerThan(known))) {
+        if (known != null && !isSnapshot && !state.isNewerThan(known)) {
             return;
         }
         remove(key);
-        if (known != null && !isSnapshot && known.epoch() == state.epoch()) {
+        if (known != null && isSnapshot) {
+            state = state.merge(known);
+        } else if (known != null && known.epoch() == state.epoch()) {
             state = state.with(known.journal());
         }
         while (update.isReadable()) {

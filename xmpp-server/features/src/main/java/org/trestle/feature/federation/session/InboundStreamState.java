@@ -31,6 +31,21 @@ record InboundStreamState(long epoch, String sequenceId, int handled, int receiv
         return handled == other.handled ? received - other.received > 0 : handled - other.handled > 0;
     }
 
+    /**
+     * Returns the later state, and takes ownership of both journals. A node that has become a standby after the connection closed
+     * has only the last updates, so the earlier state may have entries that the later one lacks.
+     */
+    InboundStreamState merge(InboundStreamState other) {
+        if (other.isNewerThan(this) || (!isNewerThan(other) && other.journal.footprint() > journal.footprint())) {
+            return other.merge(this);
+        }
+        if (epoch == other.epoch) {
+            journal.fillGapsFrom(other.journal);
+            journal.acknowledge(handled);
+        }
+        return this;
+    }
+
     InboundStreamState with(InboundJournal other) {
         return new InboundStreamState(epoch, sequenceId, handled, received, other);
     }

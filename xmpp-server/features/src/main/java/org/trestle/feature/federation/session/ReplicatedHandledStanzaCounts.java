@@ -161,8 +161,8 @@ public final class ReplicatedHandledStanzaCounts {
                         .whenComplete((state, failure) -> answer.complete(failure == null ? state : Optional.empty()));
                 latest = latest.thenCombine(
                         answer,
-                        (one, other) -> Stream.concat(one.stream(), other.stream())
-                                .reduce((first, second) -> second.isNewerThan(first) ? second : first));
+                        (one, other) ->
+                                Stream.concat(one.stream(), other.stream()).reduce(InboundStreamState::merge));
             }
         }
         return latest;

@@ -57,4 +57,33 @@ final class InboundStreamReplicasTest {
         }
         assertTrue(bytes <= InboundStreamReplicas.MAX_JOURNAL_BYTES);
     }
+
+    @Test
+    void aResumptionCombinesTheEntriesOfAnOldAndANewStandby() {
+        replicas.apply("old", update(1, 5, 6));
+        replicas.apply("new", update(1, 6, 7));
+        InboundStreamState lastUpdateOnly =
+                new InboundStreamState(1, "s", 5, 7, replicas.get("new").journal());
+
+        InboundStreamState state = replicas.get("old").merge(lastUpdateOnly);
+
+        assertEquals(7, state.received());
+        state.journal().continueAfter(state.handled(), state.received());
+        assertEquals(6, state.journal().add(STANZA, 6, 0));
+        assertEquals(7, state.journal().add(STANZA, 7, 0));
+    }
+
+    @Test
+    void aSnapshotWithAGapRemovesNoEntry() {
+        replicas.apply("s", update(1, 5, 7));
+        ByteBuf before = replicas.get("s").encode();
+
+        replicas.apply(
+                "s",
+                new InboundStreamState(1, "s", 5, 7, new InboundJournal(0))
+                        .encode()
+                        .writeBoolean(true));
+
+        assertEquals(before, replicas.get("s").encode());
+    }
 }
