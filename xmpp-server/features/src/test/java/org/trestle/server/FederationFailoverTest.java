@@ -237,6 +237,38 @@ final class FederationFailoverTest {
         }
     }
 
+    @Test
+    void aStanzaForALostOwnerIsNotSentAfterItsClientHasMovedOn() throws Exception {
+        TestCluster.Node forwarding = a.cluster.node(1);
+        try (Wire alice = a.client(1, "alice");
+                Wire carol = a.client(1, "carol");
+                Wire bob = b.client(2, "bob");
+                Wire moved = Wire.authenticated(a.servers.get(2).clients().get(0), "a.test", "alice", "")) {
+            connectFirstNodes(bob);
+            String id = alice.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>")
+                    .until("<enabled[^>]* id=.([^'\"]+)")
+                    .group(1);
+            CompletableFuture<Void> forwarded = new CompletableFuture<>();
+            forwarding.dropsFrames = frame -> {
+                if (frame.toString(StandardCharsets.ISO_8859_1).contains("abandoned")) {
+                    forwarded.complete(null);
+                }
+                return FrameType.of(frame) == FrameType.FEDERATION;
+            };
+            alice.send(chat("bob@b.test/r", "abandoned"));
+            await(forwarded);
+            moved.send("<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + id + "'/>")
+                    .until("<resumed[^>]* h=.0");
+
+            a.crash(0);
+            forwarding.dropsFrames = frame -> false;
+            a.cluster.declareLost(a.cluster.node(0));
+
+            carol.send(chat("bob@b.test/r", "last"));
+            assertEquals("last", bob.until("<body>(\\w+)<").group(1));
+        }
+    }
+
     private static String request(String user, String id) {
         return "<iq type='set' id='" + id + "' to='" + user + "@b.test/r'><act xmlns='urn:example'/></iq>";
     }

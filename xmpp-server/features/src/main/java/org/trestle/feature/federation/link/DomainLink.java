@@ -75,6 +75,9 @@ final class DomainLink {
     /** The emptied queue that this node has handed over last. Its duplicate filter checks the stanzas that are relayed. */
     private @Nullable OutboundQueue handedOverQueue;
 
+    /** Whether the buffered stanzas have waited for the replacement of a lost owner. */
+    private boolean hasFailedOver;
+
     private boolean hasRequestedReplica;
     private int holds;
     private long relayUntilNanos;
@@ -227,6 +230,10 @@ final class DomainLink {
      */
     private void advance() {
         if (isReady()) {
+            if (hasFailedOver) {
+                hasFailedOver = false;
+                buffer.discardUnacknowledged(this::hasSenderLeft);
+            }
             buffer.drainTo((stanza, handled) -> dispatch(stanza, null, handled));
             answerConfirmationRequests();
         } else if (sender == null && isWanted()) {
@@ -264,6 +271,7 @@ final class DomainLink {
         if (ownership.node() != null) {
             hold();
         }
+        hasFailedOver |= ownership.isOwnerLost();
         if (ownership.isOwnerLost() || (next != null && next.hasReplica())) {
             forwarder.drainTo(buffer::addReturned);
         } else {
