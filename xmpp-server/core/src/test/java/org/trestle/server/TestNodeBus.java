@@ -32,6 +32,7 @@ abstract class TestNodeBus implements NodeBus {
     private final List<Runnable> waitingForWritable = new CopyOnWriteArrayList<>();
 
     private volatile BiConsumer<NodeId, ByteBuf> receiver = (node, frame) -> {};
+    private volatile BiConsumer<NodeId, ByteBuf> lateReceiver = (node, frame) -> {};
 
     private final AtomicLong inFlightBytes = new AtomicLong();
 
@@ -130,6 +131,11 @@ abstract class TestNodeBus implements NodeBus {
     /** Receives a frame that was delayed, whatever has become of its sender since. */
     void receiveDelayed(NodeId from, ByteBuf frame) {
         lanes.get(0).submit(() -> receiver.accept(from, frame)).syncUninterruptibly();
+    }
+
+    /** Receives a frame as the real bus does after its sender was declared lost. */
+    void receiveFromLostNode(NodeId from, ByteBuf frame) {
+        lanes.get(0).submit(() -> lateReceiver.accept(from, frame)).syncUninterruptibly();
     }
 
     private void arriving(Runnable arrival) {
@@ -353,7 +359,9 @@ abstract class TestNodeBus implements NodeBus {
 
     /** This bus has no epochs, so the regular receiver also gets the frames of a lost node. */
     @Override
-    public void receiveLate(BiConsumer<NodeId, ByteBuf> late) {}
+    public void receiveLate(BiConsumer<NodeId, ByteBuf> late) {
+        lateReceiver = late;
+    }
 
     @Override
     public void whenDrained(NodeId node, Runnable task) {

@@ -269,6 +269,34 @@ final class FederationFailoverTest {
         }
     }
 
+    @Test
+    void aNewOwnerIgnoresTheLateReplicationOfTheLostOne() throws Exception {
+        TestCluster.Node owner = a.cluster.node(0);
+        try (Wire alice = a.client(0, "alice");
+                Wire carol = a.client(1, "carol");
+                Wire bob = b.client(2, "bob")) {
+            connectFirstNodes(bob);
+            CompletableFuture<ByteBuf> inFlight = new CompletableFuture<>();
+            owner.dropsFrames = frame -> {
+                if (frame.toString(StandardCharsets.ISO_8859_1).contains("abandoned")) {
+                    inFlight.complete(Unpooled.copiedBuffer(frame));
+                }
+                return inFlight.isDone();
+            };
+            alice.send(chat("bob@b.test/r", "abandoned"));
+            await(inFlight);
+            a.lose(0);
+            carol.send(chat("bob@b.test/r", "later"));
+            assertEquals("later", bob.until("<body>(\\w+)<").group(1));
+
+            a.cluster.node(1).receiveFromLostNode(owner.id, inFlight.join().duplicate());
+            a.cluster.node(2).receiveFromLostNode(owner.id, inFlight.join().duplicate());
+
+            carol.send(chat("bob@b.test/r", "last"));
+            assertEquals("last", bob.until("<body>(\\w+)<").group(1));
+        }
+    }
+
     private static String request(String user, String id) {
         return "<iq type='set' id='" + id + "' to='" + user + "@b.test/r'><act xmlns='urn:example'/></iq>";
     }

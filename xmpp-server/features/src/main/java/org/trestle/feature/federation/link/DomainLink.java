@@ -458,7 +458,10 @@ final class DomainLink {
      * Adds a stanza to the replica of the owner's queue. If this node has become the owner in the meantime, it queues
      * the stanza for sending instead.
      */
-    void replicateAppend(NodeId from, QueuedStanza stanza) {
+    void replicateAppend(NodeId from, QueuedStanza stanza, boolean isFromLostNode) {
+        if (isFromLostNode && sender != null) {
+            return; // Nobody has acknowledged the stanza, and its sender's later ones may have been sent already.
+        }
         if (sender != null) {
             sender.append(stanza);
         } else {

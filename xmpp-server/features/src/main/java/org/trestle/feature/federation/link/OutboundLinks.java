@@ -381,7 +381,7 @@ public final class OutboundLinks implements FederationGateway {
                 execute(() -> recordRefusal(stanza));
             }
             if (kind == FederationFrameType.APPEND) {
-                execute(() -> link(pair).replicateAppend(from, stanza));
+                execute(() -> link(pair).replicateAppend(from, stanza, senderLost));
             } else if (!senderLost) {
                 // Accept a forwarded stanza only if the forwarding node has not been lost. The clients of a lost node
                 // resend their stanzas, which would cause duplicates.
