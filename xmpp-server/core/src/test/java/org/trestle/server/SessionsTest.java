@@ -5,11 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.server.TestCluster.await;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,11 +22,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.BindResult;
@@ -315,5 +321,22 @@ final class SessionsTest {
                 BindResult.Refused.class,
                 new Peer(cluster.loop(), BareJid.of("alice@trestle.test")).bind(cluster.node(0), "a"));
         assertEquals(0, cluster.node(0).core.sessions().size());
+    }
+
+    @Test
+    void aSessionCommitsNothingAfterItsAccountIsDeleted() throws Exception {
+        Tables tables = cluster.node(0).tables();
+        await(tables.commit(
+                Change.of().put("users", "erin@trestle.test", new byte[1]).build()));
+        Endpoint session = cluster.node(0).client("erin", "e").endpoint();
+        await(session.commit(
+                tables, Change.of().put("settings", "early", new byte[1]).build()));
+
+        await(tables.commit(Change.of().delete("users", "erin@trestle.test").build()));
+
+        CompletionStage<?> late = session.commit(
+                tables, Change.of().put("settings", "late", new byte[1]).build());
+        assertThrows(CompletionException.class, late.toCompletableFuture()::join);
+        assertNull(tables.get("settings", "late"));
     }
 }

@@ -2,11 +2,15 @@ package org.trestle.xmpp.session;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.budget.Priority;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -346,6 +350,15 @@ public final class ClientSession extends Endpoint implements UserSession {
     @Override
     public boolean isSuperseded() {
         return lifecycle.isSuperseded();
+    }
+
+    /** A change that has waited for its turn would otherwise follow the cleanup of a deleted account. */
+    @Override
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        return login.hasAccountEnded()
+                ? CompletableFuture.failedFuture(
+                        new ClusterUnavailableException("the account has been deleted; nothing was written"))
+                : super.commit(tables, change);
     }
 
     @Override

@@ -12,6 +12,7 @@ import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Row;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.stream.StreamError;
@@ -53,6 +54,12 @@ public final class RevocationEnforcer implements AutoCloseable {
 
     CredentialRevocations revocations() {
         return revocations;
+    }
+
+    /** Returns the row of an account, or null for an anonymous user. */
+    @Nullable
+    Row accountRow(String account) {
+        return cluster.tables().get(Sessions.ACCOUNTS, account);
     }
 
     /** Issues the credential of a stream that has authenticated, and runs {@code revoked} if it is revoked. */

@@ -1,6 +1,10 @@
 package org.trestle.xmpp.session;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.cluster.api.Row;
 
 /** Tracks the login that a session was derived from, and ends the session when it is revoked. Confined to its event loop. */
 public final class SessionLogin {
@@ -9,11 +13,13 @@ public final class SessionLogin {
 
     private final ClientSession session;
     private final RevocationEnforcer enforcer;
+    private final @Nullable Row accountAtStart;
 
     /** Records the login of a new session. A session that is moving here gets it with its other attributes. */
     SessionLogin(ClientSession session, RevocationEnforcer enforcer) {
         this.session = session;
         this.enforcer = enforcer;
+        this.accountAtStart = enforcer.accountRow(account());
         if (!session.isRestoring()) {
             LoginCredential login = session.stream().credential();
             session.attributes()
@@ -34,6 +40,12 @@ public final class SessionLogin {
 
     private boolean isRevoked() {
         return enforcer.revocations().isRevoked(account(), credential());
+    }
+
+    /** Returns whether the account has been deleted, even if its name is in use again. Thread-safe. */
+    boolean hasAccountEnded() {
+        Row now = enforcer.accountRow(account());
+        return !Objects.equals(accountAtStart, now) && AccountIdentity.hasEnded(accountAtStart, now);
     }
 
     void endIfRevoked() {
