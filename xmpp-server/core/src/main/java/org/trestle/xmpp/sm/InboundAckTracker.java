@@ -147,9 +147,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return journal;
     }
 
-    /** Starts the journal, unless the client may be resending stanzas that it would lack. Returns whether it has done so. */
+    /** Starts the journal, unless the client may resend stanzas that it would lack. Returns whether it has done so. */
     public boolean startJournal() {
-        if (journal != null || (isResending && !isSettled())) {
+        if (journal != null || !isSettled()) {
             return false;
         }
         journal = new InboundJournal(uncounted);

@@ -299,4 +299,12 @@ final class InboundAckTrackerTest {
         completeAllBarriers();
         assertEquals(3, tracker.delivered());
     }
+
+    @Test
+    void aJournalStartsOnlyWhenNoEarlierStanzaCanBeResent() {
+        receive(1);
+        assertFalse(tracker.startJournal());
+        completeAllBarriers();
+        assertTrue(tracker.startJournal());
+    }
 }
