@@ -190,7 +190,7 @@ final class ReplicationBatcher {
 
     /** Runs {@code task} when all other nodes have acknowledged what this event loop has sent so far. */
     private void whenAllPeersAcknowledge(Runnable task) {
-        flush();
+        flushIfScheduled();
         bus.onAcknowledged(task);
     }
 
@@ -200,7 +200,7 @@ final class ReplicationBatcher {
      */
     void whenPeersHaveReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
         Runnable visit = () -> {
-            flush();
+            flushIfScheduled();
             bus.onReplicated(mayFailTogether, task);
         };
         if (!bus.visitUnlessSettled(loop, mayFailTogether, visit)) {
@@ -223,6 +223,13 @@ final class ReplicationBatcher {
 
     private static ByteBuf frame(int bytes) {
         return ByteBufAllocator.DEFAULT.buffer(bytes).writeByte(FrameType.REPLICATION);
+    }
+
+    /** Sends the records that barriers cover. Late ones alone keep waiting for the next frame. */
+    private void flushIfScheduled() {
+        if (flushScheduled) {
+            flush();
+        }
     }
 
     private void flush() {
