@@ -169,4 +169,26 @@ final class SilentStandbyTest {
         }
         assertInstanceOf(ResumeResult.Resumed.class, result.get());
     }
+
+    @Test
+    void aFencedNodeDropsAReturnedStanzaThatItsSenderHasGivenUp() throws Exception {
+        node.standbyAcksBlocked = false;
+        node.dropsFrames = frame -> false;
+        String bobs = bob.enable(true, 0);
+        cluster.settle();
+        node.barriersBlocked = true;
+        cluster.kill(cluster.node(2));
+        alice.chat(bob.jid, "abandoned");
+        cluster.settle();
+        cluster.declareLost(cluster.node(2));
+        cluster.settle();
+
+        node.serve(false);
+        cluster.settle();
+        node.startNewEpoch();
+        Peer again = new Peer(cluster.loop(), bob.jid.bare());
+        assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(1), again, bobs, 0));
+        cluster.settleAll();
+        again.expectNothing();
+    }
 }

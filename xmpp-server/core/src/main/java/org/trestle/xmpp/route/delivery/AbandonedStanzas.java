@@ -1,6 +1,9 @@
 package org.trestle.xmpp.route.delivery;
 
+import com.google.common.collect.MapMaker;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -22,6 +25,10 @@ import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 public final class AbandonedStanzas {
     private final Cluster cluster;
     private final Function<Jid, List<Jid>> sendersOf;
+
+    /** The returned stanzas, by identity, that their senders' acknowledgements still wait for while they are rerouted. */
+    private final Set<Stanza> awaitedReturns =
+            Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
 
     /** The log index at which this node was last declared lost, or has started. */
     private volatile long lostIndex;
@@ -52,9 +59,19 @@ public final class AbandonedStanzas {
         Binding sender = departedSender(
                 routed.recipient(),
                 new Envelope(routed.stanza(), null, routed.hops(), routed.session(), routed.number()));
-        if (sender == null || !wasDelayedByOwnLoss(returned)) {
-            return false;
+        return sender != null && wasDelayedByOwnLoss(returned) && delaysAcknowledgement(returned, sender.node());
+    }
+
+    /** Called before a returned stanza is sent again, because this node may be lost while the stanza is buffered. */
+    void onResend(Frame.RoutedStanza routed, NodeBus.ReturnedFrame returned) {
+        if (routed.hops() == 0
+                && !returned.node().equals(cluster.self())
+                && delaysAcknowledgement(returned, cluster.self())) {
+            awaitedReturns.add(routed.stanza());
         }
+    }
+
+    private boolean delaysAcknowledgement(NodeBus.ReturnedFrame returned, NodeId sendersNode) {
         // Within a site, the sender's acknowledgement also waits until the frame's destination has replicated it.
         Sites sites = cluster.sites();
         String site = sites.siteOf(cluster.self());
@@ -62,7 +79,7 @@ public final class AbandonedStanzas {
         return !returned.acknowledged()
                 || (!site.isEmpty()
                         && site.equals(sites.siteOf(returned.node()))
-                        && !site.equals(sites.siteOf(standby == null ? sender.node() : standby)));
+                        && !site.equals(sites.siteOf(standby == null ? sendersNode : standby)));
     }
 
     /** Tests a stanza that was in the {@link FailoverBuffer} when this node was declared lost. */
@@ -70,11 +87,11 @@ public final class AbandonedStanzas {
         return departedSender(recipient, buffered) != null;
     }
 
-    /** An acknowledgement does not wait for a copy or a rerouted stanza, so these are never abandoned. */
+    /** An acknowledgement does not wait for a copy or a relayed stanza, so these are never abandoned. */
     private @Nullable Binding departedSender(RecipientSelectionMode recipient, Envelope envelope) {
         Jid from = envelope.stanza().from();
         if (from == null
-                || envelope.hops() > 0
+                || (envelope.hops() > 0 && !awaitedReturns.contains(envelope.stanza()))
                 || envelope.sequenceNumber() == 0
                 || recipient == RecipientSelectionMode.EACH) {
             return null;

@@ -158,6 +158,7 @@ public final class ReturnedStanzaHandler {
             // not detect a duplicate.
             return;
         }
+        abandoned.onResend(routed, returnedFrame);
         Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {
             delivery.endpointEnded(session.session(), routed.recipient(), rerouted);
