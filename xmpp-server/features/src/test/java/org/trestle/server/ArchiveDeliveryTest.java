@@ -25,6 +25,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.policy.ClusterWideSetting;
+import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
@@ -164,6 +165,29 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         cluster.node(1).leads = true;
         cluster.timers.advance(Duration.ofSeconds(31));
         assertEquals(0, cluster.node(1).tables.size("archive-senders"));
+    }
+
+    @Test
+    void aMessageThatWasCommittedWithoutTheStandbyIsArchivedOnce() throws Exception {
+        String id = enabled(alice);
+        cluster.timers.advance(RoutingAndSessionWiring.TICK);
+        cluster.settle();
+        TestCluster.Node node = cluster.node(0);
+        node.barriersBlocked = true;
+        node.standbyAcksBlocked = true;
+        node.dropsFrames = FrameType::isReplication;
+        cluster.node(1).silence = Duration.ofSeconds(1);
+        alice.chat(bob.jid, "1");
+        for (int i = 0; i < 5; i++) {
+            cluster.settle();
+            cluster.timers.advance(Duration.ofMillis(200));
+        }
+        bob.expectMessage("1");
+        loseNode(0);
+
+        resumed(alice, 2, id, 0, 0).chat(bob.jid, "1").chat(bob.jid, "2");
+        bob.expectMessage("2");
+        assertEquals("12.", found(bob, ""));
     }
 
     @Test

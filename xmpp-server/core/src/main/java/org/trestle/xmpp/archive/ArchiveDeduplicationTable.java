@@ -30,6 +30,7 @@ public final class ArchiveDeduplicationTable {
     public static final char ACCOUNTS = 'a';
     public static final char ROOMS = 'r';
 
+    private static final char JOURNAL = 'j';
     private static final char FIRST_COPY = 'A';
     private static final int COPY_CHANNELS = 26;
     private static final String STREAM_PREFIX = "/s";
@@ -52,6 +53,11 @@ public final class ArchiveDeduplicationTable {
 
     private static String key(Jid sender, String session, char channel) {
         return sender.bare() + "/" + channel + session;
+    }
+
+    /** Returns the key of the row for the journal entries that a session's standby may lack. It ends with the session too. */
+    public static String journalKey(Jid sender, String session) {
+        return key(sender, session, JOURNAL);
     }
 
     /** Returns whether this node has applied the commit of a session's message with this number, or of a later one. */

@@ -79,6 +79,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     /** The log index of the move that has brought the session to this node, or 0. */
     private volatile long moveIndex;
 
+    private boolean isJournalLogged;
     private boolean isDirty;
     private boolean isStateDirty;
     private boolean hasDeferredPresence;
@@ -128,6 +129,7 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public void replicateAdded(InboundJournal journal) {
+        isJournalLogged = false;
         if (isWriting()) {
             SessionReplica.writeReceived(replicator.nextRecord(session), journal);
         }
@@ -136,6 +138,15 @@ final class ReplicaWriter implements StreamManagementReplication {
     @Override
     public @Nullable CompletionStage<?> awaitJournal() {
         return isWriting() && stream.inbound().journal() != null ? replicator.awaitReplicated(session) : null;
+    }
+
+    @Override
+    public void logUnreplicatedJournal() {
+        InboundJournal journal = stream.inbound().journal();
+        if (journal != null && !isJournalLogged && isWriting() && replicator.isAheadOfStandby(session)) {
+            isJournalLogged = true;
+            replicator.loggedJournals().save(session, journal);
+        }
     }
 
     @Override

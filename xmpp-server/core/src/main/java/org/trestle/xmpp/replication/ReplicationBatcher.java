@@ -80,6 +80,10 @@ final class ReplicationBatcher {
         return loop;
     }
 
+    boolean isAheadOfStandby() {
+        return unconfirmed.isAheadOfStandby();
+    }
+
     /** Returns the bytes of all frames so far, including the one that is being filled. */
     long sentBytes() {
         return sentBytes + (batch == null ? 0 : batch.readableBytes());

@@ -232,6 +232,7 @@ final class SessionMigration implements RemoteResumption {
         if (lacksStanzas) {
             session.attachStream(new DisconnectedPlaceholderStream(session.loop()));
         }
+        replicator.loggedJournals().complete(session, replica);
         SessionReplicaConverter.restore(
                 session,
                 replica,

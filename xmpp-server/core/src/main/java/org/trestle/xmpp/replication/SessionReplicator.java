@@ -71,6 +71,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final ReplicaFetchBatcher batches;
     private final ReplicationBarrier barrier;
     private final PredecessorNumbers predecessors;
+    private final LoggedJournal loggedJournals;
     private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
     private final AtomicBoolean resyncScheduled = new AtomicBoolean();
     private final List<ListenerRegistration> subscriptions;
@@ -112,6 +113,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.barrier = new ReplicationBarrier(this::awaitPeers);
         this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers().cache());
         this.predecessors = new PredecessorNumbers(cluster, endpoints);
+        this.loggedJournals = new LoggedJournal(cluster);
         store.scheduleCleanup();
         subscriptions = List.of(
                 cluster.standbys().onStandbyChange(this::onStandbyChanged),
@@ -480,6 +482,11 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return batcher(session.loop()).awaitReplicated();
     }
 
+    /** See {@link TasksAwaitingStandbyAck#isAheadOfStandby}. */
+    boolean isAheadOfStandby(ClientSession session) {
+        return batcher(session.loop()).isAheadOfStandby();
+    }
+
     boolean replicatesJournals() {
         return supportsFailover() && cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
     }
@@ -551,6 +558,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     ReplicaStore store() {
         return store;
+    }
+
+    LoggedJournal loggedJournals() {
+        return loggedJournals;
     }
 
     PredecessorNumbers predecessors() {

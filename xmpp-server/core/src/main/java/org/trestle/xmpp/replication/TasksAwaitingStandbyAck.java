@@ -36,6 +36,7 @@ final class TasksAwaitingStandbyAck {
     private final Supplier<CompletionStage<?>> quorumCheck;
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private long completed;
+    private long confirmed;
     private int checks;
     private boolean checkScheduled;
 
@@ -69,7 +70,13 @@ final class TasksAwaitingStandbyAck {
     /** Confirms the first {@code count} tasks that were ever added, and runs those that have not run yet. */
     void confirm(long count) {
         checks = 0;
+        confirmed = Math.max(confirmed, count);
         run(count);
+    }
+
+    /** Returns whether tasks have run although the standby may lack their records. */
+    boolean isAheadOfStandby() {
+        return completed > confirmed;
     }
 
     private void run(long count) {

@@ -171,6 +171,10 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     public void beforeHandling(StanzaPath path) {
+        if (path.usesLog()) {
+            manager.replication().logUnreplicatedJournal();
+        }
+
         // A room message reaches its recipients only through the log.
         if (path != StanzaPath.ROOM_MESSAGE) {
             manager.inbound().usedOtherLoops();

@@ -34,6 +34,9 @@ public interface SessionReplication {
     @Nullable
     CompletionStage<?> awaitJournal();
 
+    /** Called before a stanza goes into the log. Commits the journal first if the standby may lack some of its entries. */
+    void logUnreplicatedJournal();
+
     /** Replicates that the client has received available or unavailable presence from a sender. */
     void presenceReceived(boolean available, Jid sender, String senderSession);
 

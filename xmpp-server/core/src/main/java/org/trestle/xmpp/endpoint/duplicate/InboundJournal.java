@@ -149,8 +149,11 @@ public final class InboundJournal {
         lastResendNanos = nanos;
     }
 
-    /** Adds the stanzas that only another replica of the same connection's journal has. */
+    /** Adds the stanzas that only another copy of this journal has, unless the stream has moved between the two. */
     public void fillGapsFrom(InboundJournal other) {
+        if (offset != other.offset) {
+            return;
+        }
         TreeSet<Entry> all = new TreeSet<>((first, second) -> Integer.signum(first.position - second.position));
         all.addAll(received);
         all.addAll(other.received);
