@@ -78,11 +78,10 @@ final class Bystanders implements AutoCloseable {
     }
 
     /** The offline user logs in and receives every message that the bystanders left. */
-    void readOfflineMessages() throws Exception {
-        try (TestClient client =
-                TestClient.loginManaged(cluster.node(1), Abuse.OFFLINE_USER, Abuse.OFFLINE_USER, "desk")) {
-            offlineMessages.forEach(client::awaitBody);
-        }
+    TestClient readOfflineMessages() throws Exception {
+        TestClient client = TestClient.loginManaged(cluster.node(1), Abuse.OFFLINE_USER, Abuse.OFFLINE_USER, "desk");
+        offlineMessages.forEach(client::awaitBody);
+        return client;
     }
 
     Duration slowestChat() {

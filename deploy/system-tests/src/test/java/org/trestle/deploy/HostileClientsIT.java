@@ -153,7 +153,8 @@ final class HostileClientsIT {
         // A link to a server that answers stays open for ten idle minutes, unless the operator refuses that server.
         // This also ends its streams, whose buffered messages would otherwise arrive after the offline user has read.
         cluster.node(1).command("xmpp", "federation", "deny", RemoteAbuses.DOMAIN);
-        bystanders.readOfflineMessages();
+        // That user stays connected, because the visitors' messages can follow the last one of the bystanders.
+        closing.add(bystanders.readOfflineMessages());
         // An account keeps its data until it is deleted. Guests expire, which deleting them anticipates.
         HostileVisitor.ACCOUNTS.forEach(this::deleteUser);
         HostileVisitor.GUESTS.forEach(this::deleteUser);

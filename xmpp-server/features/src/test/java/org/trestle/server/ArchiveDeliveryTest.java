@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
@@ -188,6 +189,23 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         resumed(alice, 2, id, 0, 0).chat(bob.jid, "1").chat(bob.jid, "2");
         bob.expectMessage("2");
         assertEquals("12.", found(bob, ""));
+    }
+
+    @Test
+    void theWaitingStanzasOfADeletedAccountAreDiscarded() throws Exception {
+        cluster.log().stall(cluster.node(0).id);
+        alice.chat(bob.jid, "committing");
+        chat(alice, bob.jid.toString(), "<body>waiting</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
+        TestCluster.awaitCondition(
+                "the message is submitted", () -> cluster.log().held(cluster.node(0).id) > 0);
+
+        await(cluster.node(1).tables.commit(Change.of().delete("users", ALICE).build()));
+        alice.ended();
+        cluster.log().release(cluster.node(0).id);
+
+        bob.expectMessage("committing");
+        cluster.settleAll();
+        bob.expectNothing();
     }
 
     @Test

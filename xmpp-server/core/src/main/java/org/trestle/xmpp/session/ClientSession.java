@@ -188,7 +188,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     public void handle(Stanza stanza) {
-        if ((order.deferredPosition() != null && (discardsWaitingStanzas || willResend())) || wasRefused()) {
+        if ((order.deferredPosition() != null && !mayHandleWaitingStanzas()) || wasRefused()) {
             return;
         }
         if (stanza instanceof Presence sent) {
@@ -196,6 +196,13 @@ public final class ClientSession extends Endpoint implements UserSession {
         } else {
             route(stanza);
         }
+    }
+
+    /** The waiting stanzas of a closed session are still handled, unless it has lost its right to send them. */
+    private boolean mayHandleWaitingStanzas() {
+        return !discardsWaitingStanzas
+                && !willResend()
+                && !(isClosed() && (login.hasAccountEnded() || login.isRevoked()));
     }
 
     /** Returns whether the stanza being handled is resent, and an error for it has been sent to the client already. */

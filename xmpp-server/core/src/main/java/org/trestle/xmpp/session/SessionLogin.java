@@ -38,7 +38,7 @@ public final class SessionLogin {
                 .orDevice(DeviceNames.of(account(), session.address().resource(), session.id()));
     }
 
-    private boolean isRevoked() {
+    boolean isRevoked() {
         return enforcer.revocations().isRevoked(account(), credential());
     }
 
