@@ -193,6 +193,8 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
 
     @Test
     void theWaitingStanzasOfADeletedAccountAreDiscarded() throws Exception {
+        alice = cluster.node(0).client("alice", "later"); // The fixture's session is older than its account.
+
         cluster.log().stall(cluster.node(0).id);
         alice.chat(bob.jid, "committing");
         chat(alice, bob.jid.toString(), "<body>waiting</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
