@@ -239,7 +239,11 @@ final class ReplicaStore implements SessionReplicas {
         SessionReplica previous = replicas.get(session);
         replicas.put(session, snapshot);
         sources.put(session, from);
-        departures.remove(session);
+        // The previous node may have sent this snapshot just before it applied the move, for example in a rebalance.
+        Departure departure = departures.get(session);
+        if (departure != null && (!departure.source.equals(from) || hasSnapshotAfter(session, departure.index))) {
+            departures.remove(session, departure);
+        }
         SessionReplica collected = expected.remove(session, from);
         prepend(collected == null ? previous : collected, snapshot);
         replicas.changed(session);
