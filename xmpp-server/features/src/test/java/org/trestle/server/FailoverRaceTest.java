@@ -398,6 +398,27 @@ final class FailoverRaceTest extends ArchiveFixture {
                         .anyMatch(session -> session.node().equals(node.id)));
     }
 
+    @Test
+    void aSnapshotFromBeforeAMoveCanBeHandedOverAlthoughItArrivesLate() throws Exception {
+        List<ByteBuf> snapshot = recordReplication(1);
+        String id = enabled(bob);
+        cluster.settleAll();
+        CompletableFuture<byte[]> asked = new CompletableFuture<>();
+        cluster.node(1).answers.put("session-copy", request -> {
+            asked.complete(request);
+            return new CompletableFuture<>();
+        });
+        CompletableFuture<ResumeResult> attempt =
+                bob.resuming(cluster.node(0), new Peer(cluster.loop(), bob.jid.bare()), id, 0);
+        await(asked);
+        cluster.settleAll();
+
+        receiveAgain(snapshot, 1, 2);
+        loseNode(1);
+
+        assertInstanceOf(ResumeResult.Resumed.class, await(attempt));
+    }
+
     /** Returns a list that collects copies of the replication frames that the node sends from now on. */
     private List<ByteBuf> recordReplication(int node) {
         List<ByteBuf> copies = new CopyOnWriteArrayList<>();
