@@ -220,6 +220,10 @@ final class Faults {
             if (world.chance(45)) {
                 scheduleAny(world.any(cluster.members()), overlapMillis());
             }
+        } else if (theme == Theme.LAGGING_NODE) {
+            // Senders wait for a lagging node, so only an earlier move can overtake their packets.
+            delayPackets(workload.chatAcrossMove(), workload.nodeInFocus());
+            schedule(first, world.any(theme.firstFaults()), 300);
         } else {
             schedule(first, world.any(theme.firstFaults()), 0);
         }
@@ -241,7 +245,8 @@ final class Faults {
             pending++;
             world.after(0, 2_500, () -> {
                 if (theme == Theme.LAGGING_NODE || theme == Theme.OVERLOAD) {
-                    delayPacketsTo(workload.nodeInFocus());
+                    delayPackets(world.any(cluster.nodes()), workload.nodeInFocus());
+                    workload.burst(300);
                 }
                 workload.burst(40);
                 world.after(0, 40, () -> {
@@ -253,11 +258,9 @@ final class Faults {
     }
 
     /** Delays one node's packets as a TCP retransmission does, so that they arrive after a session has left their destination. */
-    private void delayPacketsTo(SimNode destination) {
-        SimNode source = world.any(cluster.nodes());
+    private void delayPackets(SimNode source, SimNode destination) {
         if (source != destination && cluster.nodes().contains(destination)) {
             world.after(300, 450, cluster.fabric().block(source.id(), destination.id()));
-            workload.burst(300);
         }
     }
 

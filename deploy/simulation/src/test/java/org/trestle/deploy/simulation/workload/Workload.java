@@ -391,6 +391,30 @@ public final class Workload {
         }
     }
 
+    /** Breaks a client's connection between two direct messages for it. Returns the sender's node. */
+    public SimNode chatAcrossMove() {
+        List<Client> local = clients.stream()
+                .filter(each -> each.cluster == cluster && !each.name.equals(FORGETFUL))
+                .toList();
+        Client to = world.any(local);
+        List<Client> others =
+                local.stream().filter(each -> each.anyNode() != to.anyNode()).toList();
+        focus = to;
+        if (others.isEmpty()) {
+            return to.anyNode();
+        }
+        Client from = world.any(others);
+        Runnable chat = () -> {
+            if (sending) {
+                sendChat(from, to, to.address(), false);
+            }
+        };
+        chat.run();
+        breakConnection();
+        world.after(150, 250, chat);
+        return from.anyNode();
+    }
+
     private void resuming(String name) {
         if (name.equals(focus.name)) {
             burst(world.chance(50) ? 15 : 200);
