@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.TestCluster.await;
 
 import io.netty.buffer.ByteBuf;
@@ -392,6 +393,21 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         moved.expectMessage("first");
         forwarded.complete(null);
         moved.expectMessage("second");
+    }
+
+    @Test
+    void aHandoverWaitsForTheSessionsDirectStanzas() throws Exception {
+        String id = enabled(bob);
+        cluster.settleAll();
+        cluster.node(0).jammed(true);
+        chat(bob, alice.jid.toString(), "<body>first</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
+        cluster.settleAll();
+        long start = System.nanoTime();
+
+        CompletableFuture<Long> waited =
+                bob.resuming(cluster.node(2), newConnection(), id, 0).thenApply(resumed -> System.nanoTime() - start);
+
+        assertTrue(await(waited) >= Duration.ofMillis(1500).toNanos(), "the handover waits until its time limit");
     }
 
     private void beginMoveWithoutState(TestCluster.Node next, String id) throws Exception {

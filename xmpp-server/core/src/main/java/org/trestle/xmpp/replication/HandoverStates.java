@@ -22,8 +22,8 @@ final class HandoverStates {
 
     private static final int BUDGET_DIVISOR = 8;
 
-    /** A node that cannot commit must not keep its sessions from moving. */
-    private static final int COMMIT_WAIT_MILLIS = 1500;
+    /** A node that cannot commit, or reach another node, must not keep its sessions from moving. */
+    private static final int IN_FLIGHT_WAIT_MILLIS = 1500;
 
     private final MigratedSessionStateCache cache;
     private final FailoverRouting router;
@@ -78,16 +78,26 @@ final class HandoverStates {
         session.lifecycle().closeAfterMigration();
         byte[] state = encode(replica, committed);
         CompletableFuture<byte[]> provided = cache.state(moveId);
-        if (inbound.journal() != null && inbound.hasPendingCommits()) {
-            // The client may not resend the stanzas that are being committed, and its next ones must not overtake them.
-            Tables tables = cluster.tables();
-            tables.barrier()
-                    .thenCompose(done -> tables.awaitAppliedEverywhere())
-                    .whenComplete((applied, failure) -> provided.complete(state));
-            session.loop().schedule(() -> provided.complete(state), COMMIT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        if (inbound.journal() != null && !inbound.isSettled()) {
+            // The client may not resend the stanzas that are in flight, and its next ones must not overtake them.
+            awaitStanzasInFlight(inbound.hasPendingCommits())
+                    .whenComplete((arrived, failure) -> provided.complete(state));
+            session.loop().schedule(() -> provided.complete(state), IN_FLIGHT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
         } else {
             provided.complete(state);
         }
+    }
+
+    private CompletionStage<?> awaitStanzasInFlight(boolean hasCommits) {
+        CompletableFuture<Void> framesReceived = new CompletableFuture<>();
+        cluster.bus().onAcknowledged(() -> framesReceived.complete(null));
+        cluster.bus().requestAcknowledgements();
+        Tables tables = cluster.tables();
+        return hasCommits
+                ? tables.barrier()
+                        .thenCompose(done -> tables.awaitAppliedEverywhere())
+                        .thenCompose(applied -> framesReceived)
+                : framesReceived;
     }
 
     void refuse(String moveId) {
