@@ -396,6 +396,28 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
+    void aSenderCatchesUpWithTheLogBeforeItFollowsAMove() throws Exception {
+        String id = enabled(bob);
+        cluster.settleAll();
+        TestCluster.Node sender = cluster.node(0);
+        sender.secondAcks = new CompletableFuture<>();
+        Peer moved = resumed(bob, 2, id, 0, 0);
+        cluster.settleAll();
+        sendDirectly(alice, "held");
+        cluster.log().lag(sender.id, true);
+        await(cluster.node(1)
+                .tables
+                .commit(Change.of().put("settings", "later", new byte[1]).build()));
+
+        sender.secondAcks.complete(null);
+        cluster.settleAll();
+        assertNull(moved.next());
+
+        cluster.log().lag(sender.id, false);
+        moved.expectMessage("held");
+    }
+
+    @Test
     void aHandoverWaitsForTheSessionsDirectStanzas() throws Exception {
         String id = enabled(bob);
         cluster.settleAll();

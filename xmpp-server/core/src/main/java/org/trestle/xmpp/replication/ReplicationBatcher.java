@@ -15,6 +15,7 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.endpoint.batch.SharedBarrier;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.session.ClientSession;
 
@@ -34,7 +35,7 @@ final class ReplicationBatcher {
     private final Supplier<@Nullable NodeId> retiring;
     private final Runnable onSendFailed;
     private final TasksAwaitingStandbyAck unconfirmed;
-    private final ReplicationBarrier barrier;
+    private final SharedBarrier barrier;
     private List<ReplicaWriter> dirty = new ArrayList<>();
     private @Nullable ByteBuf batch;
     private @Nullable CompletableFuture<Void> batchReplicated;
@@ -68,11 +69,11 @@ final class ReplicationBatcher {
         this.retiring = retiring;
         this.onSendFailed = onSendFailed;
         // A round starts behind the loop's queued tasks, so that it covers their records and does not split the frame.
-        this.barrier = new ReplicationBarrier(onComplete -> loop.execute(() -> whenAllPeersAcknowledge(onComplete)));
+        this.barrier = new SharedBarrier(onComplete -> loop.execute(() -> whenAllPeersAcknowledge(onComplete)));
     }
 
     /** Returns the barrier for the frames of this event loop. */
-    ReplicationBarrier barrier() {
+    SharedBarrier barrier() {
         return barrier;
     }
 

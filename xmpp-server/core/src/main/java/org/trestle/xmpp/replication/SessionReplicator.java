@@ -34,6 +34,7 @@ import org.trestle.xmpp.endpoint.NodeReplicationStatus;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.endpoint.SessionReplicas;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.batch.SharedBarrier;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
@@ -69,7 +70,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final Timers timers;
     private final ReplicaStore store;
     private final ReplicaFetchBatcher batches;
-    private final ReplicationBarrier barrier;
+    private final SharedBarrier barrier;
     private final PredecessorNumbers predecessors;
     private final LoggedJournal loggedJournals;
     private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
@@ -110,7 +111,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.timers = timers;
         this.store =
                 new ReplicaStore(cluster, endpoints, fromLog, router, timers, limits, memory.replicas(), priorities);
-        this.barrier = new ReplicationBarrier(this::awaitPeers);
+        this.barrier = new SharedBarrier(this::awaitPeers);
         this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers().cache());
         this.predecessors = new PredecessorNumbers(cluster, endpoints);
         this.loggedJournals = new LoggedJournal(cluster);
@@ -533,7 +534,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         }
     }
 
-    private void await(ReplicationBarrier frames, Endpoint endpoint, int upToNumber, Runnable task) {
+    private void await(SharedBarrier frames, Endpoint endpoint, int upToNumber, Runnable task) {
         frames.await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, upToNumber, task)));
     }
 

@@ -121,7 +121,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         this.directory = dependencies.cluster().directory();
         this.bus = dependencies.cluster().bus();
         this.self = dependencies.cluster()::self;
-        this.moves = new UnsettledMoves(bus, dependencies.endpoints()::loops, self);
+        this.moves = new UnsettledMoves(bus, dependencies.cluster().tables(), dependencies.endpoints()::loops, self);
         this.endpoints = dependencies.endpoints();
         this.sendersOf = sendersOf;
         this.abandoned = new AbandonedStanzas(dependencies.cluster(), sendersOf);

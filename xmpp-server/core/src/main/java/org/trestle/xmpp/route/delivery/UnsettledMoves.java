@@ -16,6 +16,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.endpoint.batch.SharedBarrier;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.session.ClientSession;
 
@@ -29,14 +31,16 @@ import org.trestle.xmpp.session.ClientSession;
  */
 final class UnsettledMoves {
     private final NodeBus bus;
+    private final SharedBarrier catchUp;
     private final Supplier<Set<EventLoop>> loops;
     private final Supplier<NodeId> self;
 
     /** For each such session, the event loops on which its last move has not settled. */
     private final Map<String, Map<EventExecutor, CompletableFuture<Void>>> bySession = new ConcurrentHashMap<>();
 
-    UnsettledMoves(NodeBus bus, Supplier<Set<EventLoop>> loops, Supplier<NodeId> self) {
+    UnsettledMoves(NodeBus bus, Tables tables, Supplier<Set<EventLoop>> loops, Supplier<NodeId> self) {
         this.bus = bus;
+        this.catchUp = new SharedBarrier(done -> tables.barrier().whenComplete((applied, failure) -> done.run()));
         this.loops = loops;
         this.self = self;
     }
@@ -94,10 +98,16 @@ final class UnsettledMoves {
     private void whenForwarded(NodeId previous, NodeId next, Runnable task) {
         AtomicBoolean hasWaited = new AtomicBoolean();
         bus.onReplicated(previous::equals, () -> {
-            if (hasWaited.get() && !next.equals(self.get())) {
+            if (!hasWaited.get()) {
+                task.run();
+                return;
+            }
+            if (!next.equals(self.get())) {
                 bus.sendOrQueue(next, ByteBufAllocator.DEFAULT.buffer(1).writeByte(FrameType.REPLICATION));
             }
-            task.run();
+            // The previous node may know of a further move, and have forwarded the stanzas past the next node.
+            EventExecutor loop = bus.loop();
+            catchUp.await(() -> loop.execute(task));
         });
         hasWaited.set(true);
     }

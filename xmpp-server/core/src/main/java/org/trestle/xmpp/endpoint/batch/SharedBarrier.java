@@ -1,4 +1,4 @@
-package org.trestle.xmpp.replication;
+package org.trestle.xmpp.endpoint.batch;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,26 +7,18 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/**
- * Waits until other nodes have acknowledged everything that this node has sent to them. Concurrent callers share one
- * round trip. Thread-safe.
- */
-final class ReplicationBarrier {
+/** Waits for a round trip to other nodes that begins after the call. Concurrent callers share one. Thread-safe. */
+public final class SharedBarrier {
     private final Consumer<Runnable> round;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /**
-     * Creates a barrier.
-     *
-     * @param round performs one round trip to the other nodes. It runs the callback that it is given once those nodes
-     *     have acknowledged everything that this node had sent before.
-     */
-    ReplicationBarrier(Consumer<Runnable> round) {
+    /** @param round performs one round trip, and then runs the callback that it is given */
+    public SharedBarrier(Consumer<Runnable> round) {
         this.round = round;
     }
 
-    void await(Runnable task) {
+    public void await(Runnable task) {
         waiting.add(task);
         startRound();
     }
