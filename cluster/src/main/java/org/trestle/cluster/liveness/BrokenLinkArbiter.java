@@ -94,14 +94,20 @@ final class BrokenLinkArbiter {
                 .allMatch(time -> time.compareTo(timeout) >= 0);
     }
 
+    /** If either end has just regained its quorum, the link may have recovered with it. */
+    private boolean isBrokenInCurrentEpoch(NodeId member, NodeId peer) {
+        Reporter reporter = reporters.get(member);
+        return reporter != null && reporter.epoch == members.epoch(member) && isBroken(member, peer);
+    }
+
     /** Returns the epoch that the member must end, or 0 if it may keep its clients. Only the leader may call this. */
     long decide(NodeId member) {
         Reporter reporter = reporters.get(member);
         if (reporter == null || !members.isUp(member) || members.isWitness(member)) {
             return Liveness.NONE;
         }
-        boolean isChosen = reporter.epoch == members.epoch(member)
-                && survivors().stream().anyMatch(peer -> isBroken(member, peer));
+        boolean isChosen = survivors().stream()
+                .anyMatch(peer -> isBrokenInCurrentEpoch(member, peer) && isBrokenInCurrentEpoch(peer, member));
         if (!isLeaving(member) && !isChosen) {
             return Liveness.NONE;
         }

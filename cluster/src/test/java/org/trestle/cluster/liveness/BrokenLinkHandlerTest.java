@@ -90,6 +90,18 @@ final class BrokenLinkHandlerTest {
     }
 
     @Test
+    void aNewEpochOfTheSurvivingEndsAlsoRestartsTheTime() {
+        LivenessCluster.Process third = watched.byRole().get(3);
+        cut();
+        network.cut(one.node().id(), third.node().id());
+        watched.advance(ofMillis(2_500));
+        watched.cluster.await(leader.node().nodes().up(other.node().record()));
+        watched.cluster.await(leader.node().nodes().up(third.node().record()));
+        assertFalse(watched.within(ofMillis(2_500), one.liveness()::isWithdrawn));
+        assertTrue(watched.within(ofSeconds(2), one.liveness()::isWithdrawn));
+    }
+
+    @Test
     void theNodeWithMoreBrokenLinksWithdraws() {
         network.cut(one.node().id(), watched.byRole().get(3).node().id());
         assertEquals(one, cutUntilOneWithdraws());
