@@ -136,6 +136,13 @@ public final class SharedLog {
         }
     }
 
+    /** The first waiting command fails without effect. */
+    public void failFirst(NodeId node) {
+        synchronized (lock) {
+            stalled.get(node).remove(0).result.completeExceptionally(new ClusterUnavailableException("no quorum"));
+        }
+    }
+
     /** The commands of a stalled node reach the log, followed by those that their results cause. */
     public void release(NodeId node) {
         synchronized (lock) {

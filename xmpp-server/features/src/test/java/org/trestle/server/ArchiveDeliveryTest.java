@@ -27,6 +27,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
@@ -207,6 +208,29 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
 
         bob.expectMessage("committing");
         cluster.settleAll();
+        bob.expectNothing();
+    }
+
+    @Test
+    void aFailedCommitIsRepeatedIfALaterOneHidesItFromTheResend() throws Exception {
+        enabled(alice);
+        TestCluster.Node node = cluster.node(0);
+        cluster.timers.advance(RoutingAndSessionWiring.TICK);
+        cluster.settleAll();
+        cluster.log().stall(node.id);
+        alice.chat(bob.jid, "1");
+        TestCluster.awaitCondition("the first is submitted", () -> cluster.log().held(node.id) == 1);
+        alice.chat(bob.jid, "2");
+        while (cluster.log().held(node.id) < 2) {
+            cluster.settleAll();
+        }
+        ((ClientSession) alice.endpoint()).lifecycle().suspend();
+
+        cluster.log().failFirst(node.id);
+        cluster.log().release(node.id);
+
+        bob.expectMessage("2");
+        bob.expectMessage("1");
         bob.expectNothing();
     }
 

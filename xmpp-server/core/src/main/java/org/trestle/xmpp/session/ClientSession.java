@@ -56,6 +56,10 @@ public final class ClientSession extends Endpoint implements UserSession {
     private final @Nullable UnansweredRequestCounter unanswered;
     private @Nullable RebindOrderGuard rebindGuard;
     private @Nullable PacedOutput pacedOutput;
+
+    /** Null until a commit has failed. */
+    private volatile @Nullable SkippedMessageCommitter skippedMessages;
+
     private int pings;
     private boolean discardsWaitingStanzas;
 
@@ -369,7 +373,24 @@ public final class ClientSession extends Endpoint implements UserSession {
         return login.hasAccountEnded()
                 ? CompletableFuture.failedFuture(
                         new ClusterUnavailableException("the account has been deleted; nothing was written"))
-                : super.commit(tables, change);
+                : super.commit(tables, change)
+                        .whenComplete((outcome, failure) -> onCommitFinished(tables, change, outcome));
+    }
+
+    /** @param outcome null if the commit has failed */
+    private void onCommitFinished(Tables tables, Change change, Tables.@Nullable Outcome outcome) {
+        SkippedMessageCommitter skipped = skippedMessages;
+        if (outcome == null) {
+            synchronized (lifecycle) {
+                skipped = skippedMessages == null ? new SkippedMessageCommitter(tables) : skippedMessages;
+                skippedMessages = skipped;
+            }
+            if (willResend()) {
+                skipped.onLeftToClient(change);
+            }
+        } else if (skipped != null && outcome.applied()) {
+            skipped.onCommitted(change);
+        }
     }
 
     @Override

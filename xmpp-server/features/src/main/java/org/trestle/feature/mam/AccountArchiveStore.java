@@ -140,7 +140,7 @@ final class AccountArchiveStore implements AutoCloseable {
         boolean isRetried = recipient == null && !hasArchived(sender, number);
         // A later message that is committed meanwhile would make the retry look like a duplicate.
         Supplier<Change> retried = () -> {
-            if (!hasArchived(sender, number)) {
+            if (!hasArchived(sender, number) || sender.willResend()) {
                 return built;
             }
             Change.Builder unconditional = Change.of();
