@@ -63,7 +63,7 @@ public final class EjabberdServer extends PeerXmppServer {
                   - { port: %6$d, ip: "%9$s", module: ejabberd_http, request_handlers: { /api: mod_http_api } }
                   - { port: %7$d, ip: "%9$s", module: ejabberd_http, tls: true, backlog: 1024,
                       request_handlers: { /xmpp-websocket: ejabberd_http_ws } }
-                  shaper_rules: { max_user_sessions: 100000 }
+                shaper_rules: { max_user_sessions: 100000 }
                 modules:
                   mod_adhoc: {}
                   mod_admin_extra: {}
