@@ -235,6 +235,28 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
+    void aCommitThatOutlastsTheHandoverIsRejectedOnceItsClientHasPassedItOver() throws Exception {
+        String id = enabled(alice);
+        TestCluster.Node node = cluster.node(0);
+        cluster.timers.advance(RoutingAndSessionWiring.TICK);
+        cluster.settleAll();
+        cluster.log().stall(node.id);
+        alice.chat(bob.jid, "abandoned");
+        TestCluster.awaitCondition(
+                "the message is submitted", () -> cluster.log().held(node.id) == 1);
+
+        chat(
+                resumed(alice, 2, id, 0, 0),
+                bob.jid.toString(),
+                "<body>later</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
+        bob.expectMessage("later");
+        cluster.log().release(node.id);
+
+        cluster.settleAll();
+        bob.expectNothing();
+    }
+
+    @Test
     void aRefusedMessageIsNotDeliveredWhenItIsResentAfterAFailover() throws Exception {
         String id = enabled(alice);
         cluster.timers.advance(RoutingAndSessionWiring.TICK); // Confirms the delivery of the initial presence.

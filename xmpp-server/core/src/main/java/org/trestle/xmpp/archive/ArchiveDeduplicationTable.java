@@ -1,6 +1,9 @@
 package org.trestle.xmpp.archive;
 
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -53,6 +56,18 @@ public final class ArchiveDeduplicationTable {
 
     private static String key(Jid sender, String session, char channel) {
         return sender.bare() + "/" + channel + session;
+    }
+
+    /** Makes the log reject a session's messages up to this number. Completes when all nodes have applied those that preceded that. */
+    public static CompletionStage<Void> rejectUpTo(Tables tables, ConnectedPeer sender, int number) {
+        return CompletableFuture.allOf(Stream.of(ACCOUNTS, ROOMS)
+                        .map(channel -> {
+                            Change.Builder change = Change.of();
+                            requireNew(change, sender.address(), sender.id(), channel, number);
+                            return tables.commit(change.build()).toCompletableFuture();
+                        })
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenCompose(committed -> tables.awaitAppliedEverywhere());
     }
 
     /** Returns the key of the row for the journal entries that a session's standby may lack. It ends with the session too. */

@@ -12,6 +12,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.SessionAttribute;
 import org.trestle.xmpp.sm.InboundAckTracker;
 import org.trestle.xmpp.sm.ResumableStream;
 
@@ -24,6 +25,9 @@ final class HandoverStates {
 
     /** A node that cannot commit, or reach another node, must not keep its sessions from moving. */
     private static final int IN_FLIGHT_WAIT_MILLIS = 1500;
+
+    /** Set for a session that was once handed over although its commits had not finished. */
+    static final SessionAttribute<Boolean> COMMITS_IN_DOUBT = SessionAttribute.flag("commits-in-doubt");
 
     private final MigratedSessionStateCache cache;
     private final FailoverRouting router;
@@ -70,22 +74,32 @@ final class HandoverStates {
             refuse(moveId);
             return;
         }
-        SessionReplica replica = SessionReplicaConverter.capture(session, router);
-        // The new node reports this count at once. If both nodes then fail with their site, the client
-        // resumes from this node's replica, whose count must not be lower.
         InboundAckTracker inbound = ResumableStream.of(session).inbound();
-        replica.handled(inbound.safe());
+        byte[] state = capture(session, committed);
+        boolean mayBeInDoubt = inbound.journal() != null && inbound.hasPendingCommits();
+        if (mayBeInDoubt) {
+            session.attributes().put(COMMITS_IN_DOUBT, true);
+        }
+        byte[] overdueState = mayBeInDoubt ? capture(session, committed) : state;
         session.lifecycle().closeAfterMigration();
-        byte[] state = encode(replica, committed);
         CompletableFuture<byte[]> provided = cache.state(moveId);
         if (inbound.journal() != null && !inbound.isSettled()) {
             // The client may not resend the stanzas that are in flight, and its next ones must not overtake them.
             awaitStanzasInFlight(inbound.hasPendingCommits())
                     .whenComplete((arrived, failure) -> provided.complete(state));
-            session.loop().schedule(() -> provided.complete(state), IN_FLIGHT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            session.loop()
+                    .schedule(() -> provided.complete(overdueState), IN_FLIGHT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
         } else {
             provided.complete(state);
         }
+    }
+
+    private byte[] capture(ClientSession session, int committed) {
+        SessionReplica replica = SessionReplicaConverter.capture(session, router);
+        // The new node reports this count at once. If both nodes then fail with their site, the client
+        // resumes from this node's replica, whose count must not be lower.
+        replica.handled(ResumableStream.of(session).inbound().safe());
+        return encode(replica, committed);
     }
 
     private CompletionStage<?> awaitStanzasInFlight(boolean hasCommits) {

@@ -6,11 +6,13 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointMemoryAccounting;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -79,6 +81,9 @@ final class ReplicaWriter implements StreamManagementReplication {
     /** The log index of the move that has brought the session to this node, or 0. */
     private volatile long moveIndex;
 
+    /** Completes when the previous node can no longer commit a message that the client has given up, behind its later stanzas. */
+    private @Nullable CompletableFuture<Void> fence;
+
     private boolean isJournalLogged;
     private boolean isDirty;
     private boolean isStateDirty;
@@ -130,6 +135,15 @@ final class ReplicaWriter implements StreamManagementReplication {
     @Override
     public void replicateAdded(InboundJournal journal) {
         isJournalLogged = false;
+        int givenUp = journal.passedOver();
+        if (givenUp != 0 && session.get(HandoverStates.COMMITS_IN_DOUBT)) {
+            fence = stream.inbound()
+                    .awaitEarlierCommits()
+                    .thenCompose(finished -> session.willResend()
+                            ? CompletableFuture.completedFuture(null)
+                            : ArchiveDeduplicationTable.rejectUpTo(replicator.tables(), session, givenUp))
+                    .toCompletableFuture();
+        }
         if (isWriting()) {
             SessionReplica.writeReceived(replicator.nextRecord(session), journal);
         }
@@ -137,7 +151,12 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public @Nullable CompletionStage<?> awaitJournal() {
-        return isWriting() && stream.inbound().journal() != null ? replicator.awaitReplicated(session) : null;
+        CompletionStage<?> replicated =
+                isWriting() && stream.inbound().journal() != null ? replicator.awaitReplicated(session) : null;
+        if (fence == null || fence.isDone()) {
+            return replicated;
+        }
+        return replicated == null ? fence : CompletableFuture.allOf(fence, replicated.toCompletableFuture());
     }
 
     @Override

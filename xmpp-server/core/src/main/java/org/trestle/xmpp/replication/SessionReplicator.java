@@ -28,6 +28,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
+import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.NodeReplicationStatus;
@@ -567,6 +568,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     PredecessorNumbers predecessors() {
         return predecessors;
+    }
+
+    Tables tables() {
+        return cluster.tables();
     }
 
     FailoverRouting router() {

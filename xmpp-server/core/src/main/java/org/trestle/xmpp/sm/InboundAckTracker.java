@@ -250,6 +250,13 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return settled;
     }
 
+    /** Completes when the commits of the stanzas before the one that is being received have finished. */
+    public CompletionStage<Void> awaitEarlierCommits() {
+        CompletableFuture<Void> finished = new CompletableFuture<>();
+        pendingCommits.whenSettled(() -> finished.complete(null));
+        return finished;
+    }
+
     public boolean hasPendingCommits() {
         return !pendingCommits.isEmpty();
     }

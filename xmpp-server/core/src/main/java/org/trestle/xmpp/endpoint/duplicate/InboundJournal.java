@@ -63,6 +63,7 @@ public final class InboundJournal {
     private int offset;
 
     private int interposed;
+    private int passedOver;
     private long lastResendNanos;
 
     /** @param uncounted the number of stanzas that the stream has received before position 1 */
@@ -78,6 +79,7 @@ public final class InboundJournal {
     /** Records a stanza. Returns the number of its first copy if it is resent, and otherwise 0. */
     public int add(Stanza stanza, int position, long nanos) {
         long fingerprint = fingerprintOf(stanza);
+        passedOver = 0;
         int original = expected.isEmpty() ? 0 : findOriginal(stanza, fingerprint, nanos);
         received.add(new Entry(position, original == 0 ? newNumberAt(position) : original, fingerprint));
         return original;
@@ -100,8 +102,14 @@ public final class InboundJournal {
                 lastResendNanos = nanos;
                 return next.number;
             }
+            passedOver = next.number;
         }
         return 0;
+    }
+
+    /** Returns the number of the last expected stanza that the last {@link #add} has shown not to be resent, or 0. */
+    public int passedOver() {
+        return passedOver;
     }
 
     /** Libraries send answers, their presence and requests to the server by themselves, also before they resend. */
