@@ -219,6 +219,17 @@ final class SiteHistoriesIT {
         history.write("director", node, EventType.ENDS, event.toString());
         sites.repair();
         awaitUsers();
+        // A file from the outage can be copied only now. Until then, losing the other site would be a second fault.
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "every file has a copy in each site",
+                () -> sites.servers()
+                                .get(0)
+                                .command("site", "status")
+                                .lines()
+                                .filter(line -> line.contains("no file is stored only in this site"))
+                                .count()
+                        == 2);
         history.write("director", node, EventType.WHOLE);
         measurements.time(
                 event,
