@@ -164,6 +164,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     // The following methods handle a change of the standby node and send it snapshots of all sessions.
 
     private void onStandbyChanged(@Nullable Standby next) {
+        loggedJournals.onStandbyChanged();
         synchronized (standbyChange) {
             Standby previous = standby;
             NodeId replaced = previous == null ? null : previous.node();
