@@ -86,7 +86,7 @@ final class HandoverStates {
         if (inbound.journal() != null && !inbound.isSettled()) {
             // The client may not resend the stanzas that are in flight, and its next ones must not overtake them.
             awaitStanzasInFlight(inbound.hasPendingCommits())
-                    .whenComplete((arrived, failure) -> provided.complete(state));
+                    .whenComplete((arrived, failure) -> provided.complete(failure == null ? state : overdueState));
             session.loop()
                     .schedule(() -> provided.complete(overdueState), IN_FLIGHT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
         } else {
