@@ -2,6 +2,7 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.RoomFixture.assertHas;
@@ -16,18 +17,24 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateBudgets;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.route.bus.FrameType;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
@@ -172,6 +179,41 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     @Test
     void aMessageThatWasCommittedWithoutTheStandbyIsArchivedOnce() throws Exception {
         String id = enabled(alice);
+        commitWithoutTheStandby();
+        assertNotNull(loggedJournal());
+        loseNode(0);
+
+        resumed(alice, 2, id, 0, 0).chat(bob.jid, "1").chat(bob.jid, "2");
+        bob.expectMessage("2");
+        assertEquals("12.", found(bob, ""));
+    }
+
+    @Test
+    void journalsLeaveHalfOfTheSessionsBudgetToLogins() throws Exception {
+        enabled(alice);
+        Tables tables = cluster.node(0).tables;
+        long limit = tables.use(StateBudgets.STATE_SESSIONS).limit();
+        for (int i = 0; tables.use(StateBudgets.STATE_SESSIONS).bytes() <= limit / 2; i++) {
+            await(tables.commit(Change.of()
+                    .put(ArchiveDeduplicationTable.TABLE, "/s" + i, new byte[60_000])
+                    .build()));
+        }
+
+        commitWithoutTheStandby();
+
+        assertNull(loggedJournal());
+    }
+
+    private Row loggedJournal() {
+        return cluster.node(0)
+                .tables
+                .get(
+                        ArchiveDeduplicationTable.TABLE,
+                        ArchiveDeduplicationTable.journalKey(
+                                alice.jid, alice.endpoint().id()));
+    }
+
+    private void commitWithoutTheStandby() throws Exception {
         cluster.timers.advance(RoutingAndSessionWiring.TICK);
         cluster.settle();
         TestCluster.Node node = cluster.node(0);
@@ -185,15 +227,11 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
             cluster.timers.advance(Duration.ofMillis(200));
         }
         bob.expectMessage("1");
-        loseNode(0);
-
-        resumed(alice, 2, id, 0, 0).chat(bob.jid, "1").chat(bob.jid, "2");
-        bob.expectMessage("2");
-        assertEquals("12.", found(bob, ""));
     }
 
-    @Test
-    void theWaitingStanzasOfADeletedAccountAreDiscarded() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theWaitingStanzasOfADeletedAccountOrARevokedLoginAreDiscarded(boolean isDeleted) throws Exception {
         alice = cluster.node(0).client("alice", "later"); // The fixture's session is older than its account.
 
         cluster.log().stall(cluster.node(0).id);
@@ -202,7 +240,12 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         TestCluster.awaitCondition(
                 "the message is submitted", () -> cluster.log().held(cluster.node(0).id) > 0);
 
-        await(cluster.node(1).tables.commit(Change.of().delete("users", ALICE).build()));
+        Tables tables = cluster.node(1).tables;
+        if (isDeleted) {
+            await(tables.commit(Change.of().delete("users", ALICE).build()));
+        } else {
+            await(new CredentialRevocations(tables).revoke(ALICE, null));
+        }
         alice.ended();
         cluster.log().release(cluster.node(0).id);
 
@@ -212,8 +255,29 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
-    void aFailedCommitIsRepeatedIfALaterOneHidesItFromTheResend() throws Exception {
-        enabled(alice);
+    void aFailedCommitIsReportedIfALaterOneHidesItFromTheResend() throws Exception {
+        Peer moved = failTheFirstOfTwoCommitsAfterAMove();
+
+        moved.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString());
+        bob.expectMessage("2");
+        moved.chat(bob.jid, "1").chat(bob.jid, "2").chat(bob.jid, "3");
+        bob.expectMessage("3");
+    }
+
+    @Test
+    void aDeliveredMessageReachesItsSendersArchiveIfALaterOneHidesItFromTheResend() throws Exception {
+        new IqRequester(bob).result(Iq.Type.SET, BOB, "<prefs xmlns='" + MAM + "' default='never'/>");
+
+        Peer moved = failTheFirstOfTwoCommitsAfterAMove();
+
+        bob.expectMessage("1");
+        bob.expectMessage("2");
+        cluster.settleAll();
+        assertEquals("21.", found(moved, ""));
+    }
+
+    private Peer failTheFirstOfTwoCommitsAfterAMove() throws Exception {
+        String id = enabled(alice);
         TestCluster.Node node = cluster.node(0);
         cluster.timers.advance(RoutingAndSessionWiring.TICK);
         cluster.settleAll();
@@ -224,14 +288,10 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         while (cluster.log().held(node.id) < 2) {
             cluster.settleAll();
         }
-        ((ClientSession) alice.endpoint()).lifecycle().suspend();
-
+        Peer moved = resumed(alice, 2, id, 0, 0);
         cluster.log().failFirst(node.id);
         cluster.log().release(node.id);
-
-        bob.expectMessage("2");
-        bob.expectMessage("1");
-        bob.expectNothing();
+        return moved;
     }
 
     @Test

@@ -103,12 +103,16 @@ public final class ArchiveDeduplicationTable {
         if (!sender.isResumable() || copy.index() >= COPY_CHANNELS) {
             return;
         }
-        char channel = (char) (FIRST_COPY + copy.index());
+        char channel = channelOf(copy);
         if (FederationGateway.isRemoteSession(sender.id())) {
             requireNewOnStream(change, channel + copy.sequenceId(), copy.sequenceNumber());
         } else if (sender.address() instanceof FullJid) {
             requireNew(change, sender.address(), sender.id(), channel, copy.sequenceNumber());
         }
+    }
+
+    public static char channelOf(ForwardedSource copy) {
+        return (char) (FIRST_COPY + Math.min(copy.index(), COPY_CHANNELS));
     }
 
     private static void requireNew(Change.Builder change, String key, int number) {

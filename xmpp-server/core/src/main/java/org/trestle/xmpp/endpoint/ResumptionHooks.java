@@ -69,4 +69,19 @@ public interface ResumptionHooks {
     default boolean willResend() {
         return false;
     }
+
+    /**
+     * Records that this node has committed a message of the peer. Runs on the endpoint's event loop.
+     *
+     * @param channel the kind of message, within which the log compares sequence numbers
+     */
+    default void onMessageCommitted(char channel, int number) {}
+
+    /**
+     * Records a failed commit of a message that the peer {@linkplain #willResend will resend}. Runs on the endpoint's event
+     * loop.
+     *
+     * @param onSkipped runs if this node commits a later message of the channel, because the log then rejects the resend
+     */
+    default void leaveToResend(char channel, int number, Runnable onSkipped) {}
 }

@@ -57,8 +57,8 @@ public final class ClientSession extends Endpoint implements UserSession {
     private @Nullable RebindOrderGuard rebindGuard;
     private @Nullable PacedOutput pacedOutput;
 
-    /** Null until a commit has failed. */
-    private volatile @Nullable SkippedMessageCommitter skippedMessages;
+    /** Null until the session has sent a message through the log. */
+    private @Nullable SkippedMessages skippedMessages;
 
     private int pings;
     private boolean discardsWaitingStanzas;
@@ -373,24 +373,26 @@ public final class ClientSession extends Endpoint implements UserSession {
         return login.hasAccountEnded()
                 ? CompletableFuture.failedFuture(
                         new ClusterUnavailableException("the account has been deleted; nothing was written"))
-                : super.commit(tables, change)
-                        .whenComplete((outcome, failure) -> onCommitFinished(tables, change, outcome));
+                : super.commit(tables, change);
     }
 
-    /** @param outcome null if the commit has failed */
-    private void onCommitFinished(Tables tables, Change change, Tables.@Nullable Outcome outcome) {
-        SkippedMessageCommitter skipped = skippedMessages;
-        if (outcome == null) {
-            synchronized (lifecycle) {
-                skipped = skippedMessages == null ? new SkippedMessageCommitter(tables) : skippedMessages;
-                skippedMessages = skipped;
-            }
-            if (willResend()) {
-                skipped.onLeftToClient(change);
-            }
-        } else if (skipped != null && outcome.applied()) {
-            skipped.onCommitted(change);
+    @Override
+    public void onMessageCommitted(char channel, int number) {
+        if (isResumable()) {
+            skippedMessages().onCommitted(channel, number);
         }
+    }
+
+    @Override
+    public void leaveToResend(char channel, int number, Runnable onSkipped) {
+        skippedMessages().leaveToClient(channel, number, onSkipped);
+    }
+
+    private SkippedMessages skippedMessages() {
+        if (skippedMessages == null) {
+            skippedMessages = new SkippedMessages();
+        }
+        return skippedMessages;
     }
 
     @Override

@@ -77,7 +77,8 @@ final class AccountArchiveStore implements AutoCloseable {
      * @param author the sender's account, or null if the sender does not archive the message
      * @param recipient the recipient's account, or null if the recipient does not archive the message
      * @param forwarded describes the original stanza if a room has forwarded the message, and is null otherwise
-     * @param onFailure runs on that loop if the commit fails, before the returned future completes
+     * @param onFailure runs on that loop if the commit fails, before the returned future completes. If the sender will resend
+     *     the message, it runs only when the log would reject that copy.
      * @return a future that completes normally on that loop when the commit has succeeded or failed
      * @throws StoreException if the store refuses the message
      */
@@ -136,26 +137,49 @@ final class AccountArchiveStore implements AutoCloseable {
         }
         Change built = change.build();
         Runnable afterCommit = release;
-        int number = sender.sequenceNumber();
+        int number = forwarded == null ? sender.sequenceNumber() : forwarded.sequenceNumber();
+        char channel =
+                forwarded == null ? ArchiveDeduplicationTable.ACCOUNTS : ArchiveDeduplicationTable.channelOf(forwarded);
         boolean isRetried = recipient == null && !hasArchived(sender, number);
         // A later message that is committed meanwhile would make the retry look like a duplicate.
-        Supplier<Change> retried = () -> {
-            if (!hasArchived(sender, number) || sender.willResend()) {
-                return built;
-            }
+        Supplier<Change> unnumbered = () -> {
             Change.Builder unconditional = Change.of();
             write(message, notice, author, null, null)
                     .sentBy(sender.principal())
                     .addTo(unconditional);
             return unconditional.build();
         };
+        Supplier<Change> retried = () -> hasArchived(sender, number) && !sender.willResend() ? unnumbered.get() : built;
         return services.delivery()
                 .commits()
                 .add(sender.loop(), CommitBatcher.Kind.ARCHIVED, () -> commit(built, sender, afterCommit))
                 .exceptionallyCompose(failure -> retry(retried, sender, failure, isRetried ? MAX_RETRIES : 0))
-                .exceptionally(failure -> {
-                    onFailure.accept(failure);
+                .handle((applied, failure) -> {
+                    if (failure == null) {
+                        if (applied) {
+                            sender.onMessageCommitted(channel, number);
+                        }
+                    } else if (!sender.willResend()) {
+                        onFailure.accept(failure);
+                    } else if (isRetried) {
+                        sender.leaveToResend(
+                                channel, number, () -> commitForMovedSender(unnumbered, sender, onFailure));
+                    } else {
+                        sender.leaveToResend(channel, number, () -> onFailure.accept(failure));
+                    }
                     return null;
+                });
+    }
+
+    /** Makes the last attempt for a message that only its sender archives, and that has already been delivered. */
+    private void commitForMovedSender(Supplier<Change> change, ConnectedPeer sender, Consumer<Throwable> onFailure) {
+        services.delivery()
+                .commits()
+                .add(sender.loop(), CommitBatcher.Kind.ARCHIVED, () -> tables.commit(change.get()))
+                .whenComplete((outcome, failure) -> {
+                    if (failure != null) {
+                        onFailure.accept(failure);
+                    }
                 });
     }
 
@@ -180,7 +204,8 @@ final class AccountArchiveStore implements AutoCloseable {
      * Commits a message again that only its sender archives. It has been delivered, so it can no longer be refused. Runs on
      * the sender's event loop, where the result completes too.
      */
-    private CompletionStage<Void> retry(Supplier<Change> change, ConnectedPeer sender, Throwable failure, int retries) {
+    private CompletionStage<Boolean> retry(
+            Supplier<Change> change, ConnectedPeer sender, Throwable failure, int retries) {
         if (retries == 0 || sender.willResend() || CommitFailureStanzaErrors.isStateFull(failure)) {
             return CompletableFuture.failedFuture(failure);
         }
@@ -188,7 +213,6 @@ final class AccountArchiveStore implements AutoCloseable {
                         next -> sender.commit(tables, next).thenApplyAsync(outcome -> outcome, sender::onLoop),
                         () -> new OptimisticUpdate.Plan<>(change.get(), true),
                         () -> new IllegalStateException("the sender's sequence number keeps changing"))
-                .thenAccept(done -> {})
                 .exceptionallyComposeAsync(again -> retry(change, sender, again, retries - 1), sender::onLoop);
     }
 
@@ -239,7 +263,8 @@ final class AccountArchiveStore implements AutoCloseable {
         return entries.isEmpty() ? write : write.append(entries, payload);
     }
 
-    private CompletionStage<Void> commit(Change change, ConnectedPeer sender, @Nullable Runnable afterCommit) {
+    /** Completes with whether the change was applied. */
+    private CompletionStage<Boolean> commit(Change change, ConnectedPeer sender, @Nullable Runnable afterCommit) {
         CompletionStage<Tables.Outcome> written;
         try {
             written = sender.commit(tables, change);
@@ -251,7 +276,9 @@ final class AccountArchiveStore implements AutoCloseable {
         }
         return written.thenCompose(outcome -> {
             CompletionStage<?> copy = lateCopies.isEmpty() ? null : lateCopies.get(outcome.index());
-            return copy == null ? CompletableFuture.completedFuture(null) : copy.handle((done, failed) -> null);
+            return copy == null
+                    ? CompletableFuture.completedFuture(outcome.applied())
+                    : copy.handle((done, failed) -> outcome.applied());
         });
     }
 

@@ -100,11 +100,14 @@ final class AccountArchiver implements MessageArchiver {
         try {
             // The room would not pass on an error, so a message that the cluster could not commit is delivered
             // directly.
-            source.onCommit().accept(store.submit(message, sender, null, (BareJid) to.bare(), source, failure -> {
-                if (!sender.willResend()) {
-                    context.router().route(message, null);
-                }
-            }));
+            source.onCommit()
+                    .accept(store.submit(
+                            message,
+                            sender,
+                            null,
+                            (BareJid) to.bare(),
+                            source,
+                            failure -> context.router().route(message, null)));
             return true;
         } catch (StoreException full) {
             refused.increment();
@@ -119,7 +122,12 @@ final class AccountArchiver implements MessageArchiver {
         boolean mayBeResent = sender.mayBeResending();
         Consumer<StanzaError> refuse = error -> {
             refused.increment();
-            context.router().refuse(message, mayBeResent ? error.withUnknownOutcome() : error, sequenceId, number);
+            context.router()
+                    .refuse(
+                            message,
+                            mayBeResent || sender.willResend() ? error.withUnknownOutcome() : error,
+                            sequenceId,
+                            number);
         };
         CompletableFuture<Void> committed;
         try {
@@ -146,9 +154,6 @@ final class AccountArchiver implements MessageArchiver {
             @Nullable BareJid recipient,
             Throwable failure,
             Consumer<StanzaError> refuse) {
-        if (sender.willResend()) {
-            return;
-        }
         if (recipient == null) {
             // The message is on its way to its recipient, so an error would make the sender repeat it.
             refused.increment();
@@ -156,7 +161,9 @@ final class AccountArchiver implements MessageArchiver {
         }
         // If the sender has disconnected, it cannot receive an error. Instead, route the message again once this node
         // is back in service.
-        if (sender.isClosed() && context.router().routeWhenServing(message, StanzaOrigin.none())) {
+        if (sender.isClosed()
+                && !sender.willResend()
+                && context.router().routeWhenServing(message, StanzaOrigin.none())) {
             return;
         }
         refuse.accept(

@@ -23,6 +23,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
@@ -279,24 +280,31 @@ public final class RoomCommitter {
             return NOTHING;
         }
 
-        written.whenComplete((outcome, failed) -> {
+        written.whenComplete((outcome, failed) -> sender.onLoop(() -> {
             if (failed != null) {
-                RoomException error = failed instanceof RoomException refused
-                        ? refused
-                        : new RoomException(
-                                CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
-                sender.onLoop(() -> {
-                    if (!sender.willResend()) {
-                        router.refuse(
-                                stanza,
-                                qualified(error, position.mayBeResent()).error(),
-                                position.sequenceId(),
-                                position.sequenceNumber());
-                    }
-                });
+                onMessageFailed(stanza, sender, position, failed);
+            } else if (outcome.applied()) {
+                sender.onMessageCommitted(ArchiveDeduplicationTable.ROOMS, position.sequenceNumber());
             }
-        });
+        }));
         return written;
+    }
+
+    private void onMessageFailed(Stanza stanza, ConnectedPeer sender, StreamPosition position, Throwable failure) {
+        RoomException error = failure instanceof RoomException refused
+                ? refused
+                : new RoomException(CommitFailureStanzaErrors.error(failure, "the cluster did not answer; try again"));
+        boolean willResend = sender.willResend();
+        Runnable refuse = () -> router.refuse(
+                stanza,
+                qualified(error, willResend || position.mayBeResent()).error(),
+                position.sequenceId(),
+                position.sequenceNumber());
+        if (willResend) {
+            sender.leaveToResend(ArchiveDeduplicationTable.ROOMS, position.sequenceNumber(), refuse);
+        } else {
+            refuse.run();
+        }
     }
 
     private static RoomException qualified(RoomException refused, boolean mayBeResent) {
