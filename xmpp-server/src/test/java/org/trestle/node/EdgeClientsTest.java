@@ -41,6 +41,7 @@ import org.trestle.feature.reachability.probe.ExternalProbeReportSender;
 import org.trestle.feature.turn.checks.RelayPathChecks;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.EdgeFixture.Relay;
+import org.trestle.server.Wire;
 import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.turn.probe.ProbeTarget;
@@ -56,7 +57,6 @@ import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.xmpp.session.DeviceNames;
-import org.trestle.xmpp.stream.WireClient;
 
 /** Verifies what clients get through a real edge that is behind a static NAT and enrolled with a real node. */
 @Tag("slow")
@@ -93,24 +93,24 @@ final class EdgeClientsTest {
     @ParameterizedTest
     @ValueSource(ints = {TestEdge.CLIENT, TestEdge.HTTPS})
     void clientsLogInWithDirectTlsAndStartTls(int port) throws Exception {
-        try (WireClient direct = EdgeFixture.login(edge.outside(port), "direct");
-                WireClient upgraded = new WireClient(edge.outside(port))) {
-            upgraded.send(WireClient.OPEN).until("</stream:features>");
-            upgraded.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>").until("/>");
+        try (Wire direct = EdgeFixture.login(edge.outside(port), "direct");
+                Wire upgraded = new Wire(edge.outside(port))) {
+            upgraded.send(Wire.OPEN).upTo("</stream:features>");
+            upgraded.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>").upTo("/>");
             upgraded.startTls();
             upgraded.login("alice", "upgraded");
 
             direct.send("<message to='alice@example.com/upgraded'><body>through the edge</body></message>");
-            assertContains("through the edge", upgraded.until("</message>"));
+            assertContains("through the edge", upgraded.upTo("</message>"));
             assertContains("alice@example.com/direct  inner1  127.0.0.1  TLS", node.run("xmpp sessions"));
         }
     }
 
     @Test
     void channelBindingIsOfferedBecauseTlsEndsOnTheNode() throws Exception {
-        try (WireClient client = new WireClient(edge.outside(TestEdge.CLIENT))) {
+        try (Wire client = new Wire(edge.outside(TestEdge.CLIENT))) {
             client.startTls("xmpp-client");
-            assertContains("SCRAM-SHA-256-PLUS", client.send(WireClient.OPEN).until("</stream:features>"));
+            assertContains("SCRAM-SHA-256-PLUS", client.send(Wire.OPEN).upTo("</stream:features>"));
         }
     }
 
@@ -169,10 +169,10 @@ final class EdgeClientsTest {
     @Test
     void plainHttpIsRedirectedAlthoughTheClientIsOnLoopback() throws Exception {
         for (int port : List.of(TestEdge.HTTP, TestEdge.HTTPS)) {
-            try (WireClient client = new WireClient(edge.outside(port))) {
+            try (Wire client = new Wire(edge.outside(port))) {
                 client.send("GET /join HTTP/1.1\r\nHost: " + PUBLISHED + ":" + port
                         + "\r\nX-Forwarded-Proto: https\r\n\r\n");
-                assertContains("https://" + PUBLISHED + ":" + TestEdge.HTTPS + "/join", client.until("\r\n\r\n"));
+                assertContains("https://" + PUBLISHED + ":" + TestEdge.HTTPS + "/join", client.upTo("\r\n\r\n"));
             }
         }
     }
@@ -186,7 +186,7 @@ final class EdgeClientsTest {
                 node.output("xmpp doctor").lines().findFirst().orElse(""));
 
         node.run("edge publish " + name);
-        try (WireClient client = new WireClient(edge.outside(TestEdge.HTTPS)).withServerName(name)) {
+        try (Wire client = new Wire(edge.outside(TestEdge.HTTPS)).withServerName(name)) {
             client.startTls();
             assertEquals(List.of(name), SubjectAltNames.of(client.serverCertificate()));
         }
@@ -257,8 +257,8 @@ final class EdgeClientsTest {
 
     @Test
     void eachSideGetsTheRelayAddressesThatItCanReach() throws Exception {
-        try (WireClient outside = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "outside");
-                WireClient inside = node.loginInside("inside")) {
+        try (Wire outside = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "outside");
+                Wire inside = node.loginInside("inside")) {
             assertEquals(
                     List.of(
                             "turn:" + PUBLIC + ":19478/udp",
@@ -275,7 +275,7 @@ final class EdgeClientsTest {
 
     @Test
     void mediaPassesBetweenTheOuterAndTheInnerAddressWithoutNatReflection() throws Exception {
-        try (WireClient client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "media")) {
+        try (Wire client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "media")) {
             RelayProbe probe = new RelayProbe(EdgeFixture.relays(client).get(0).login(), new SecureRandom(), 40);
             ProbeTarget bridge =
                     new ProbeTarget("inside", new InetSocketAddress(edge.inner(), TestEdge.TURN), Protocol.UDP);
@@ -294,8 +294,8 @@ final class EdgeClientsTest {
     void credentialsAndAllocationsEndWithTheirLogin() throws Exception {
         InetSocketAddress relay = edge.outside(TestEdge.TURN);
         ProbeLogin other = loginOf("other");
-        try (WireClient phone = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "phone");
-                WireClient tablet = node.loginInside("tablet");
+        try (Wire phone = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "phone");
+                Wire tablet = node.loginInside("tablet");
                 Socket call =
                         holdAllocation(relay, EdgeFixture.relays(phone).get(0).login());
                 Socket otherCall = holdAllocation(relay, other)) {
@@ -320,7 +320,7 @@ final class EdgeClientsTest {
     }
 
     private static ProbeLogin loginOf(String resource) throws IOException {
-        try (WireClient client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), resource)) {
+        try (Wire client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), resource)) {
             return EdgeFixture.relays(client).get(0).login();
         }
     }
@@ -361,7 +361,7 @@ final class EdgeClientsTest {
     @Test
     void credentialsArePseudonymousValidOnOneRelayAndFollowRotationAndRevocation() throws Exception {
         InetSocketAddress ofEdge = edge.outside(TestEdge.TURN);
-        try (WireClient client = node.loginInside("keys")) {
+        try (Wire client = node.loginInside("keys")) {
             List<Relay> offered = EdgeFixture.relays(client);
             ProbeLogin login = offered.get(0).login();
             assertFalse(login.username().contains("alice"), login.username());

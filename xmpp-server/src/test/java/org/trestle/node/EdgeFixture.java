@@ -15,8 +15,8 @@ import org.trestle.edge.TestEdge;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
+import org.trestle.server.Wire;
 import org.trestle.turn.probe.ProbeLogin;
-import org.trestle.xmpp.stream.WireClient;
 
 /** One real node with the users alice and root, an administrator, for the tests of edges. */
 final class EdgeFixture implements AutoCloseable {
@@ -84,21 +84,21 @@ final class EdgeFixture implements AutoCloseable {
         edge.awaitPorts(true);
     }
 
-    static WireClient login(InetSocketAddress server, String resource) throws IOException {
-        WireClient client = new WireClient(server);
+    static Wire login(InetSocketAddress server, String resource) throws IOException {
+        Wire client = new Wire(server);
         client.startTls("xmpp-client");
         return client.login("alice", resource);
     }
 
-    WireClient loginInside(String resource) throws IOException {
+    Wire loginInside(String resource) throws IOException {
         return login(new InetSocketAddress(address, TestEdge.CLIENT), resource);
     }
 
-    static List<Relay> relays(WireClient client) throws IOException {
+    static List<Relay> relays(Wire client) throws IOException {
         client.send("<iq type='get' id='relays' to='example.com'><services xmlns='urn:xmpp:extdisco:2'/></iq>")
-                .until("id='relays'");
+                .upTo("id='relays'");
         return Pattern.compile("<service [^>]*>")
-                .matcher(client.until("</iq>"))
+                .matcher(client.upTo("</iq>"))
                 .results()
                 .map(service -> new Relay(
                         attribute(service.group(), "type"),
@@ -116,7 +116,7 @@ final class EdgeFixture implements AutoCloseable {
 
     /** Sends one request over TLS with the given server name, and returns the whole response. */
     static String https(InetSocketAddress server, String name, String path, String headers) throws IOException {
-        try (WireClient client = new WireClient(server).withServerName(name)) {
+        try (Wire client = new Wire(server).withServerName(name)) {
             client.startTls("http/1.1");
             return client.send("GET " + path + " HTTP/1.1\r\nHost: " + name + "\r\nConnection: close\r\n" + headers
                             + "\r\n")

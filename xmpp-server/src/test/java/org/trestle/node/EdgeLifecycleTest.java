@@ -22,9 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.edge.TestEdge;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.node.EdgeFixture.Relay;
+import org.trestle.server.Wire;
 import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.ProbeTarget;
-import org.trestle.xmpp.stream.WireClient;
 
 /** Adds, drains, restarts and removes real edges on a real node. */
 @Tag("slow")
@@ -101,7 +101,7 @@ final class EdgeLifecycleTest {
 
         edge.start();
         edge.awaitPorts(true);
-        try (WireClient client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "again")) {
+        try (Wire client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "again")) {
             assertTrue(
                     allocate(edge, EdgeFixture.relays(client).get(0)).allocated(),
                     "the restarted edge has its keys again");
@@ -112,7 +112,7 @@ final class EdgeLifecycleTest {
     void theRelaysOfEdgesSufficeWithoutThoseOfTheNodes() throws Exception {
         node.add("dmz", edge);
         node.run("turn disable");
-        try (WireClient inside = node.loginInside("no-relay")) {
+        try (Wire inside = node.loginInside("no-relay")) {
             assertEquals(
                     List.of(edge.inner()),
                     EdgeFixture.relays(inside).stream().map(Relay::host).toList());
@@ -129,7 +129,7 @@ final class EdgeLifecycleTest {
             node.run("edge add other 127.0.0.1:" + network.port() + " "
                     + remote.token().encode());
             remote.awaitPorts(true);
-            try (WireClient client = EdgeFixture.login(remote.outside(TestEdge.CLIENT), "cut-off")) {
+            try (Wire client = EdgeFixture.login(remote.outside(TestEdge.CLIENT), "cut-off")) {
                 network.freeze();
 
                 TestEdge.assertClosed(client.socket());
@@ -159,13 +159,13 @@ final class EdgeLifecycleTest {
         try (TestEdge other = new TestEdge(directory, "")) {
             node.add("dmz", edge);
             node.add("other", other);
-            try (WireClient client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "drain")) {
+            try (Wire client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "drain")) {
                 Relay first = EdgeFixture.relays(client).get(0);
                 assertTrue(allocate(other, first).refusesLogin(), "the edges have different keys");
 
                 assertContains("still has 1 client", node.run("edge drain dmz"));
                 edge.awaitPorts(false);
-                client.until("action='delete' host='" + edge.outer() + "'");
+                client.upTo("action='delete' host='" + edge.outer() + "'");
                 assertEquals(508, allocate(edge, first).code());
                 assertEquals(
                         Set.of(other.outer()),
@@ -182,8 +182,8 @@ final class EdgeLifecycleTest {
     @Test
     void removingAnEdgeClosesItsClientsAndVoidsItsCredentials() throws Exception {
         node.add("dmz", edge);
-        try (WireClient outside = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "removed");
-                WireClient inside = node.loginInside("stays")) {
+        try (Wire outside = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "removed");
+                Wire inside = node.loginInside("stays")) {
             Relay relay = EdgeFixture.relays(outside).get(0);
 
             node.run("edge remove dmz");

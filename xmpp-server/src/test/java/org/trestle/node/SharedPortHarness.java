@@ -49,6 +49,7 @@ import org.trestle.runtime.relay.EmbeddedTurnRelay;
 import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.relay.TurnOptions;
+import org.trestle.server.Wire;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -62,7 +63,6 @@ import org.trestle.turn.relay.AlternateServers;
 import org.trestle.xmpp.stream.FakeHost;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.TestCertificate;
-import org.trestle.xmpp.stream.WireClient;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
@@ -197,8 +197,8 @@ abstract class SharedPortHarness {
         open(from -> false, new ProtocolDetectionLimits(1_000, 100, LONG));
     }
 
-    WireClient client() throws IOException {
-        return new WireClient(present(port).address());
+    Wire client() throws IOException {
+        return new Wire(present(port).address());
     }
 
     Socket socket() throws IOException {
@@ -212,10 +212,10 @@ abstract class SharedPortHarness {
         return present(port).counters().total(event);
     }
 
-    static void echoes(WireClient client) throws IOException {
+    static void echoes(Wire client) throws IOException {
         client.login("juliet", "balcony");
         client.send("<message to='juliet@example.com' id='m'><body>Romeo?</body></message>");
-        assertTrue(client.until("</message>").contains("Romeo?"));
+        assertTrue(client.upTo("</message>").contains("Romeo?"));
     }
 
     void relays(Protocol way) {

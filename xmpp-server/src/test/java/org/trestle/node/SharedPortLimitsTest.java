@@ -20,9 +20,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.admission.BusyGate;
 import org.trestle.net.port.ProtocolDetectionLimits;
+import org.trestle.server.Wire;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.xmpp.stream.StreamCounters;
-import org.trestle.xmpp.stream.WireClient;
 
 /** Tests the limits for connections to the shared port whose protocol is not yet known. */
 @EnabledOnOs(OS.LINUX)
@@ -39,7 +39,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
             assertCloses(socket);
         }
         assertEquals(2, count("unknown"));
-        try (WireClient client = client()) {
+        try (Wire client = client()) {
             client.startTls();
             assertEquals("", client.send("~neither").rest());
         }
@@ -71,7 +71,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     @Test
     void closesConnectionThatIsIdleAfterTls() throws Exception {
         open(from -> false, new ProtocolDetectionLimits(1_000, 100, Duration.ofSeconds(2)));
-        try (WireClient client = client()) {
+        try (Wire client = client()) {
             try {
                 client.startTls();
                 assertEquals("", client.rest());
@@ -137,13 +137,13 @@ final class SharedPortLimitsTest extends SharedPortHarness {
         BusyGate busy = new BusyGate();
         open(address -> false, ProtocolDetectionLimits.DEFAULT.withGate(busy.gate));
         busy.fill(group.next());
-        try (WireClient refused = client()) {
+        try (Wire refused = client()) {
             assertThrows(SocketException.class, () -> refused.startTls("xmpp-client"));
         }
         assertEquals(1, count("overloaded"));
 
         busy.emptyQueue();
-        try (WireClient queued = client()) {
+        try (Wire queued = client()) {
             FutureTask<String> tls = new FutureTask<>(() -> queued.startTls("xmpp-client"));
             new Thread(tls, "queued client").start();
             busy.admitWhenQueued();

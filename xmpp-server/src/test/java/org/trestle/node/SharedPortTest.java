@@ -21,9 +21,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.port.ProtocolDetectionLimits;
+import org.trestle.server.Wire;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.xmpp.stream.StreamCounters;
-import org.trestle.xmpp.stream.WireClient;
 
 /** Tests how the shared port assigns connections to XMPP or the TURN relay. */
 @EnabledOnOs(OS.LINUX)
@@ -33,7 +33,7 @@ final class SharedPortTest extends SharedPortHarness {
     @Test
     void servesXmppSelectedByAlpn() throws Exception {
         open();
-        try (WireClient client = client().with(CLIENT)) {
+        try (Wire client = client().with(CLIENT)) {
             client.startTls("xmpp-client");
             assertEquals("xmpp-client", client.applicationProtocol());
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
@@ -50,7 +50,7 @@ final class SharedPortTest extends SharedPortHarness {
     @Test
     void servesXmppOverTlsWithoutAlpn() throws Exception {
         open();
-        try (WireClient client = client()) {
+        try (Wire client = client()) {
             client.startTls();
             assertEquals("", client.applicationProtocol());
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
@@ -61,10 +61,10 @@ final class SharedPortTest extends SharedPortHarness {
     @Test
     void servesXmppThatStartsTlsLater() throws Exception {
         open();
-        try (WireClient client = client()) {
-            assertTrue(client.send(WireClient.OPEN).until("</stream:features>").contains("<required/>"));
-            client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>").until("<proceed");
-            client.until("/>");
+        try (Wire client = client()) {
+            assertTrue(client.send(Wire.OPEN).upTo("</stream:features>").contains("<required/>"));
+            client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>").upTo("<proceed");
+            client.upTo("/>");
             client.startTls();
             echoes(client);
         }
@@ -76,7 +76,7 @@ final class SharedPortTest extends SharedPortHarness {
         open();
         try (Socket socket = socket()) {
             socket.getOutputStream().write(before.getBytes(ISO_8859_1));
-            socket.getOutputStream().write(WireClient.OPEN.getBytes(US_ASCII));
+            socket.getOutputStream().write(Wire.OPEN.getBytes(US_ASCII));
             String answer = new String(socket.getInputStream().readNBytes(40), US_ASCII);
             assertTrue(answer.contains("<stream:stream"), answer);
         }
@@ -101,7 +101,7 @@ final class SharedPortTest extends SharedPortHarness {
     @ValueSource(strings = {"stun.turn", "stun.nat-discovery"})
     void servesTurnSelectedByAlpn(String protocol) throws Exception {
         open();
-        try (WireClient client = client().withServerName("turn.example.com")) {
+        try (Wire client = client().withServerName("turn.example.com")) {
             client.startTls("http/1.1", protocol);
             assertEquals(protocol, client.applicationProtocol());
             assertEquals(turnIdentity.chain().get(0), client.serverCertificate());
@@ -112,11 +112,11 @@ final class SharedPortTest extends SharedPortHarness {
     @Test
     void theClientsOrderDecidesBetweenProtocols() throws Exception {
         open();
-        try (WireClient client = client()) {
+        try (Wire client = client()) {
             client.startTls("stun.turn", "xmpp-client");
             assertEquals("stun.turn", client.applicationProtocol());
         }
-        try (WireClient client = client()) {
+        try (Wire client = client()) {
             client.startTls("h2", "xmpp-client", "stun.turn");
             assertEquals("xmpp-client", client.applicationProtocol());
         }
@@ -125,7 +125,7 @@ final class SharedPortTest extends SharedPortHarness {
     @Test
     void otherProtocolsGetATlsAlert() throws Exception {
         open();
-        try (WireClient client = client()) {
+        try (Wire client = client()) {
             SSLException refused = assertThrows(SSLException.class, () -> client.startTls("h2", "h3"));
             assertTrue(String.valueOf(refused.getMessage()).contains("no_application_protocol"), refused::toString);
         }
@@ -135,22 +135,22 @@ final class SharedPortTest extends SharedPortHarness {
     @Test
     void withoutAlpnSniChoosesCertificateAndFirstBytesChooseService() throws Exception {
         open();
-        try (WireClient client = client().withServerName("turn.example.com")) {
+        try (Wire client = client().withServerName("turn.example.com")) {
             client.startTls();
             assertEquals(turnIdentity.chain().get(0), client.serverCertificate());
             binding(client.socket());
         }
-        try (WireClient client = client().withServerName("example.com")) {
+        try (Wire client = client().withServerName("example.com")) {
             client.startTls();
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
             binding(client.socket());
         }
-        try (WireClient client =
+        try (Wire client =
                 client().withServerName("127.0.0.1")) { // a client that connects by address sends no SNI name
             client.startTls();
             assertEquals(turnIdentity.chain().get(0), client.serverCertificate());
         }
-        try (WireClient client = client().withServerName("elsewhere.example.org")) {
+        try (Wire client = client().withServerName("elsewhere.example.org")) {
             client.startTls();
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
         }
@@ -164,13 +164,13 @@ final class SharedPortTest extends SharedPortHarness {
         Socket turn = socket();
         turn.getOutputStream().write(BINDING);
         assertCloses(turn);
-        try (WireClient client = client().withServerName("turn.example.com")) {
+        try (Wire client = client().withServerName("turn.example.com")) {
             client.startTls("stun.turn");
             assertEquals("", client.rest());
         }
         assertEquals(2, count("no-relay"));
         Socket xmpp = socket();
-        xmpp.getOutputStream().write(WireClient.OPEN.getBytes(US_ASCII));
+        xmpp.getOutputStream().write(Wire.OPEN.getBytes(US_ASCII));
         assertCloses(xmpp);
         assertEquals(1, count("no-xmpp"));
         relayRuns = true;
@@ -192,7 +192,7 @@ final class SharedPortTest extends SharedPortHarness {
                 assertEquals(new InetSocketAddress("192.0.2.1", 3333), binding(socket));
             }
         }
-        try (WireClient client = client()) {
+        try (Wire client = client()) {
             client.socket().getOutputStream().write(PROXY_HEADER);
             client.startTls("xmpp-client");
             echoes(client);
@@ -210,11 +210,11 @@ final class SharedPortTest extends SharedPortHarness {
     void renewedCertificateAppliesToNewConnections() throws Exception {
         open();
         ServerIdentity renewed = identity("renewed", "example.com");
-        try (WireClient before = client()) {
+        try (Wire before = client()) {
             before.startTls("xmpp-client");
             xmppKeys.replace(renewed, Map.of());
             echoes(before);
-            try (WireClient after = client()) {
+            try (Wire after = client()) {
                 after.startTls("xmpp-client");
                 assertEquals(renewed.chain().get(0), after.serverCertificate());
             }

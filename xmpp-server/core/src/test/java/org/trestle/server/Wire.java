@@ -1,25 +1,37 @@
 package org.trestle.server;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.Base64;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stream.TestCertificate;
 
 /** A minimal TCP client with which a test sends raw XML and matches the responses. */
 public final class Wire implements AutoCloseable {
-    private static final Set<Wire> OPEN = ConcurrentHashMap.newKeySet();
+    public static final String OPEN = header("example.com");
 
-    private final Socket socket;
-    private final InputStream in;
+    private static final Set<Wire> UNCLOSED = ConcurrentHashMap.newKeySet();
+
+    private Socket socket;
+    private KeyManager @Nullable [] keys;
+    private String serverName = "example.com";
     private final StringBuilder unread = new StringBuilder();
 
     public Wire(InetSocketAddress address) throws IOException {
@@ -30,23 +42,19 @@ public final class Wire implements AutoCloseable {
         socket = connected;
         socket.setSoTimeout(90_000);
         socket.setTcpNoDelay(true);
-        in = socket.getInputStream();
-        OPEN.add(this);
+
+        UNCLOSED.add(this);
     }
 
     /** Closes the clients that a test has left open. A closing server would wait five seconds for them. */
     public static void closeAll() throws IOException {
-        for (Wire wire : OPEN) {
+        for (Wire wire : UNCLOSED) {
             wire.close();
         }
     }
 
     static Wire client(InetSocketAddress address, String account, String resource) throws IOException {
-        Wire wire = authenticated(address, account);
-        wire.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
-                        + "</resource></bind></iq>")
-                .until(account + "@trestle.test/" + resource + ".*</iq>");
-        return wire;
+        return authenticated(address, account).bind(account + "@trestle.test", resource);
     }
 
     /** Returns a client that has authenticated but not bound a resource. */
@@ -62,13 +70,37 @@ public final class Wire implements AutoCloseable {
     /** Authenticates with an account of the given domain. */
     public static Wire authenticated(InetSocketAddress address, String domain, String account, String feature)
             throws IOException {
-        Wire wire = new Wire(address);
-        String open = "<?xml version='1.0'?><stream:stream to='" + domain + "' version='1.0' xmlns='jabber:client'"
-                + " xmlns:stream='http://etherx.jabber.org/streams'>";
-        wire.send(open).until("</stream:features>");
-        wire.send(auth(account)).until("<success[^>]*>");
-        wire.send(open).until(feature + ".*</stream:features>");
-        return wire;
+        return new Wire(address).authenticate(domain, account, feature);
+    }
+
+    private static String header(String domain) {
+        return "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' to='" + domain
+                + "' version='1.0'>";
+    }
+
+    /** Authenticates at example.com and binds a resource. The connection must already permit authentication. */
+    public Wire login(String name, String resource) throws IOException {
+        return authenticate(name).bind(name + "@example.com", resource);
+    }
+
+    /** Authenticates at example.com and restarts the stream. */
+    public Wire authenticate(String name) throws IOException {
+        return authenticate("example.com", name, "");
+    }
+
+    private Wire authenticate(String domain, String name, String feature) throws IOException {
+        String open = "<?xml version='1.0'?>" + header(domain);
+        send(open).until("</stream:features>");
+        send(auth(name)).until("<success[^>]*>");
+        send(open).until(feature + ".*</stream:features>");
+        return this;
+    }
+
+    private Wire bind(String account, String resource) throws IOException {
+        send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
+                        + "</resource></bind></iq>")
+                .until(account + "/" + resource + ".*?</iq>");
+        return this;
     }
 
     /** Returns the SASL PLAIN element for an account. */
@@ -108,20 +140,82 @@ public final class Wire implements AutoCloseable {
             }
             int count;
             try {
-                count = in.read(bytes);
+                count = socket.getInputStream().read(bytes);
             } catch (SocketTimeoutException late) {
                 throw new IOException(
                         "waited for " + pattern + ", came: " + unread.substring(0, Math.min(2_000, unread.length())),
                         late);
             }
-            assertTrue(count >= 0, () -> "closed before " + pattern + " came: " + unread);
+            if (count < 0) {
+                throw new EOFException("closed before " + pattern + " came: " + unread);
+            }
             unread.append(new String(bytes, 0, count, StandardCharsets.UTF_8));
         }
     }
 
+    /** Reads up to and including this literal text, and returns all of it. */
+    public String upTo(String text) throws IOException {
+        return until("^.*?" + Pattern.quote(text)).group();
+    }
+
     /** Reads until the server closes the connection, and returns everything that was not read before. */
-    String rest() throws IOException {
-        return unread + new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    public String rest() throws IOException {
+        return unread + new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+
+    /** Presents this certificate on request, regardless of the CAs that the server names. */
+    public Wire with(TestCertificate certificate) {
+        keys = new KeyManager[] {new FixedKeyManager(certificate)};
+        return this;
+    }
+
+    /** Sets the SNI name. */
+    public Wire withServerName(String serverName) {
+        this.serverName = serverName;
+        return this;
+    }
+
+    /** Returns the current socket. */
+    public Socket socket() {
+        return socket;
+    }
+
+    /** Performs a TLS handshake without verifying the server, and returns the protocol version. */
+    public String startTls(String... applicationProtocols) throws IOException {
+        return startTlsOf(List.of("TLSv1.3", "TLSv1.2"), applicationProtocols);
+    }
+
+    public String startTlsOf(List<String> versions, String... applicationProtocols) throws IOException {
+        SSLSocket tls = (SSLSocket) context().getSocketFactory().createSocket(socket, serverName, 5222, true);
+        SSLParameters parameters = tls.getSSLParameters();
+        parameters.setProtocols(versions.toArray(new String[0]));
+        parameters.setApplicationProtocols(applicationProtocols);
+        tls.setSSLParameters(parameters);
+        tls.startHandshake();
+        socket = tls;
+        return tls.getSession().getProtocol();
+    }
+
+    public String applicationProtocol() {
+        return ((SSLSocket) socket).getApplicationProtocol();
+    }
+
+    public SSLSession session() {
+        return ((SSLSocket) socket).getSession();
+    }
+
+    public X509Certificate serverCertificate() throws IOException {
+        return (X509Certificate) ((SSLSocket) socket).getSession().getPeerCertificates()[0];
+    }
+
+    private SSLContext context() {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(keys, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+            return context;
+        } catch (GeneralSecurityException impossible) {
+            throw new IllegalStateException(impossible);
+        }
     }
 
     /** Resets the connection without ending the stream. */
@@ -132,7 +226,7 @@ public final class Wire implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        OPEN.remove(this);
+        UNCLOSED.remove(this);
         socket.close();
     }
 }

@@ -21,6 +21,7 @@ import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.server.Wire;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
@@ -41,13 +42,13 @@ final class BalancedPortTest {
             new ProxyProtocol("the option", InetAddress::isLoopbackAddress, address -> false);
     private final SslContext tls = XmppTls.forClients(CERTIFICATE.keys(), List.of(), ServerTls.Provider.JDK);
     private final FakeHost host = new FakeHost();
-    private final List<WireClient> connections = new ArrayList<>();
+    private final List<Wire> connections = new ArrayList<>();
 
     BalancedPortTest() throws IOException {}
 
     @AfterEach
     void stop() throws IOException {
-        for (WireClient connection : connections) {
+        for (Wire connection : connections) {
             connection.close();
         }
         loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
@@ -65,15 +66,15 @@ final class BalancedPortTest {
                 .join();
     }
 
-    private WireClient connect(TcpXmppStreamAcceptor port) throws IOException {
-        WireClient client = new WireClient(port.address());
+    private Wire connect(TcpXmppStreamAcceptor port) throws IOException {
+        Wire client = new Wire(port.address());
         connections.add(client);
         return client;
     }
 
     @Test
     void streamBelongsToTheReportedClient() throws Exception {
-        WireClient client = connect(clientPort(loopback)).send(header("203.0.113.7"));
+        Wire client = connect(clientPort(loopback)).send(header("203.0.113.7"));
         client.startTls("xmpp-client");
         client.login("juliet", "balcony");
         assertEquals(
@@ -84,18 +85,18 @@ final class BalancedPortTest {
     @Test
     void clientOfLocalBalancerMustUseTls() throws Exception {
         String features = connect(clientPort(loopback))
-                .send(header("127.0.0.1") + WireClient.OPEN)
-                .until("</stream:features>");
+                .send(header("127.0.0.1") + Wire.OPEN)
+                .upTo("</stream:features>");
         assertTrue(features.contains("<required/></starttls>"), features);
     }
 
     @Test
     void closesConnectionThatContradictsTheConfiguration() throws Exception {
-        assertEquals("", connect(clientPort(loopback)).send(WireClient.OPEN).rest());
+        assertEquals("", connect(clientPort(loopback)).send(Wire.OPEN).rest());
         assertEquals(
                 "",
                 connect(clientPort(ProxyProtocol.none()))
-                        .send(header("203.0.113.7") + WireClient.OPEN)
+                        .send(header("203.0.113.7") + Wire.OPEN)
                         .rest());
     }
 
@@ -107,10 +108,7 @@ final class BalancedPortTest {
             connect(port);
         }
         for (int each = 0; each < clients; each++) {
-            connections
-                    .get(each)
-                    .send(header("203.0.113." + each) + WireClient.OPEN)
-                    .until("</stream:features>");
+            connections.get(each).send(header("203.0.113." + each) + Wire.OPEN).upTo("</stream:features>");
         }
         assertEquals(clients, port.endpoint().connections());
         assertEquals(0, port.endpoint().arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
@@ -123,10 +121,10 @@ final class BalancedPortTest {
         TcpXmppStreamAcceptor port = ComponentPortListener.open(loops, ANY_PORT, settings, () -> tls, host)
                 .toCompletableFuture()
                 .join();
-        connect(port).send(header("127.0.0.1") + COMPONENT_OPEN).until("must use TLS");
-        WireClient listed = connect(port).send(header("10.1.0.9") + COMPONENT_OPEN);
-        listed.until("id='");
-        listed.send("<handshake>right</handshake>").until("<handshake/>");
+        connect(port).send(header("127.0.0.1") + COMPONENT_OPEN).upTo("must use TLS");
+        Wire listed = connect(port).send(header("10.1.0.9") + COMPONENT_OPEN);
+        listed.upTo("id='");
+        listed.send("<handshake>right</handshake>").upTo("<handshake/>");
         assertEquals(
                 "10.1.0.9", Objects.requireNonNull(host.stream).connectionPeer().host());
     }

@@ -22,6 +22,7 @@ import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.server.Wire;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
@@ -64,7 +65,7 @@ final class ConnectionEndTest {
         "true, true, CLOSE_NOTIFY"
     })
     void theEndWaitsBehindTheInput(boolean isComponent, boolean withTls, Ending ending) throws Exception {
-        WireClient peer = connect(isComponent);
+        Wire peer = connect(isComponent);
         Socket tcp = peer.socket();
         tcp.setTcpNoDelay(true);
         if (withTls) {
@@ -73,7 +74,7 @@ final class ConnectionEndTest {
         if (isComponent) {
             peer.send(
                             "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' to='bridge.example.com'><handshake>right</handshake>")
-                    .until("<handshake/>");
+                    .upTo("<handshake/>");
         } else {
             peer.login("juliet", "balcony");
         }
@@ -110,7 +111,7 @@ final class ConnectionEndTest {
     @CsvSource({"false, FIN", "false, RESET", "true, FIN", "true, RESET"})
     void inputBeyondTheBudgetStaysInTheSocket(boolean withTls, Ending ending) throws Exception {
         limitInput(40 * 1024);
-        WireClient peer = connect(false);
+        Wire peer = connect(false);
         Socket tcp = peer.socket();
         tcp.setTcpNoDelay(true);
         if (withTls) {
@@ -162,7 +163,7 @@ final class ConnectionEndTest {
     @CsvSource({"false, 0", "false, 20", "true, 20"})
     void aLoginContinuesOnlyForStanzasThatWereSentAhead(boolean withTls, int stanzas) throws Exception {
         host.slowBind = true;
-        WireClient peer = connect(false);
+        Wire peer = connect(false);
         Socket tcp = peer.socket();
         if (withTls) {
             peer.startTls();
@@ -204,12 +205,12 @@ final class ConnectionEndTest {
                 ConnectionResourceBudgets.of(bytes, 1 << 20, 1, new SimpleMeterRegistry()));
     }
 
-    private WireClient connect(boolean isComponent) throws Exception {
+    private Wire connect(boolean isComponent) throws Exception {
         SslContext tls = XmppTls.forClients(CERTIFICATE.keys(), List.of(), ServerTls.Provider.JDK);
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         var port = isComponent
                 ? ComponentPortListener.open(group, any, ComponentSettings.DEFAULT, () -> tls, host)
                 : ClientPortListener.open(group, any, new ClientSettings(false, 3, limits), () -> tls, host);
-        return new WireClient(port.toCompletableFuture().get().address());
+        return new Wire(port.toCompletableFuture().get().address());
     }
 }

@@ -46,6 +46,7 @@ import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlLimits;
+import org.trestle.server.Wire;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
@@ -91,16 +92,16 @@ final class PortTest {
 
     @Test
     void aClientStartsTlsAndLogsIn() throws Exception {
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
-            client.send(WireClient.OPEN).until("<required/></starttls></stream:features>");
+        try (Wire client = client(ClientSettings.DEFAULT)) {
+            client.send(Wire.OPEN).upTo("<required/></starttls></stream:features>");
             client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>")
-                    .until("<proceed xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>");
+                    .upTo("<proceed xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>");
             assertEquals("TLSv1.3", client.startTls());
             client.login("juliet", "balcony");
             client.send("<message to='romeo@example.net'><body>over TLS</body></message>");
             assertEquals(
                     "<message from='juliet@example.com/balcony' to='romeo@example.net'><body>over TLS</body></message>",
-                    client.until("</message>"));
+                    client.upTo("</message>"));
             client.send("</stream:stream>");
             assertEquals("</stream:stream>", client.rest());
         }
@@ -108,13 +109,13 @@ final class PortTest {
 
     @Test
     void aClientBeginsWithTlsOnTheSamePort() throws Exception {
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
+        try (Wire client = client(ClientSettings.DEFAULT)) {
             client.startTls("xmpp-client");
             assertEquals("xmpp-client", client.applicationProtocol());
             client.login("juliet", "balcony");
-            client.send("<message><body>hi</body></message>").until("</message>");
+            client.send("<message><body>hi</body></message>").upTo("</message>");
         }
-        try (WireClient client = connect()) {
+        try (Wire client = connect()) {
             assertEquals("TLSv1.2", client.startTlsOf(List.of("TLSv1.2")));
             assertEquals("", client.applicationProtocol());
             client.login("juliet", "balcony");
@@ -124,17 +125,17 @@ final class PortTest {
     /** RFC 6120 5.4.3.3: plaintext that follows {@code <proceed/>} is not part of the encrypted stream. */
     @Test
     void rejectsPlaintextAfterStarttls() throws Exception {
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
-            client.send(WireClient.OPEN).until("</stream:features>");
-            client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>").until("<proceed");
-            client.until("/>");
+        try (Wire client = client(ClientSettings.DEFAULT)) {
+            client.send(Wire.OPEN).upTo("</stream:features>");
+            client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>").upTo("<proceed");
+            client.upTo("/>");
             client.send(" ");
-            client.send(WireClient.OPEN);
+            client.send(Wire.OPEN);
             assertFalse(restOrReset(client).contains("stream"));
         }
     }
 
-    private static String restOrReset(WireClient client) {
+    private static String restOrReset(Wire client) {
         try {
             return client.rest();
         } catch (IOException reset) {
@@ -149,11 +150,11 @@ final class PortTest {
         assumeTrue(NetworkInterface.getByInetAddress(loopback) != null, "this machine has no IPv6");
         clients = await(ClientPortListener.open(
                 GROUP, new InetSocketAddress(loopback, 0), ClientSettings.DEFAULT, this::tls, host));
-        try (WireClient client = connect()) {
+        try (Wire client = connect()) {
             client.startTls();
             client.login("juliet", "balcony");
             assertEquals(loopback, Objects.requireNonNull(host.stream).peer().getAddress());
-            client.send("<message><body>over IPv6</body></message>").until("<body>over IPv6</body></message>");
+            client.send("<message><body>over IPv6</body></message>").upTo("<body>over IPv6</body></message>");
         }
     }
 
@@ -163,15 +164,15 @@ final class PortTest {
         host.moveTo = GROUP.next();
         client(ClientSettings.DEFAULT).close();
         for (int i = 0; i < 4; i++) {
-            try (WireClient client = connect()) {
+            try (Wire client = connect()) {
                 client.startTls();
                 client.authenticate("juliet");
                 client.send("<resume xmlns='urn:xmpp:sm:3' previd='alive' h='0'/>"
                                 + "<message><body>first</body></message>")
-                        .until("<resumed xmlns='urn:xmpp:sm:3' previd='alive' h='3'/>");
-                client.until("<body>first</body></message>");
+                        .upTo("<resumed xmlns='urn:xmpp:sm:3' previd='alive' h='3'/>");
+                client.upTo("<body>first</body></message>");
                 assertTrue(Objects.requireNonNull(host.stream).loop() == host.moveTo);
-                client.send("<message><body>second</body></message>").until("<body>second</body></message>");
+                client.send("<message><body>second</body></message>").upTo("<body>second</body></message>");
                 client.send("</stream:stream>");
                 assertEquals("</stream:stream>", client.rest());
             }
@@ -180,21 +181,21 @@ final class PortTest {
 
     @Test
     void tlsIsOfferedOnceOnly() throws Exception {
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
+        try (Wire client = client(ClientSettings.DEFAULT)) {
             client.startTls();
-            String features = client.send(WireClient.OPEN).until("</stream:features>");
+            String features = client.send(Wire.OPEN).upTo("</stream:features>");
             assertFalse(features.contains("starttls"), features);
             assertTrue(features.contains("<channel-binding type='tls-server-end-point'/>"), features);
             client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>");
             assertEquals(
                     "<failure xmlns='urn:ietf:params:xml:ns:xmpp-tls'/></stream:stream>",
-                    client.until("</stream:stream>"));
+                    client.upTo("</stream:stream>"));
         }
     }
 
     @Test
     void theMechanismsKnowTheCertificate() throws Exception {
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
+        try (Wire client = client(ClientSettings.DEFAULT)) {
             client.startTls();
             client.login("juliet", "balcony");
             SaslConnectionProperties channel = Objects.requireNonNull(host.mechanisms.channel);
@@ -209,7 +210,7 @@ final class PortTest {
 
     @Test
     void anotherApplicationIsNotServed() throws Exception {
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
+        try (Wire client = client(ClientSettings.DEFAULT)) {
             assertThrows(SSLException.class, () -> client.startTls("http/1.1"));
         }
     }
@@ -224,12 +225,12 @@ final class PortTest {
 
     @Test
     void aNewCertificateNeedsNoRestart() throws Exception {
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
+        try (Wire client = client(ClientSettings.DEFAULT)) {
             client.startTls();
             assertEquals(FIRST.certificate(), client.serverCertificate());
         }
         certificate.set(SECOND);
-        try (WireClient client = connect()) {
+        try (Wire client = connect()) {
             client.startTls();
             assertEquals(SECOND.certificate(), client.serverCertificate());
         }
@@ -238,7 +239,7 @@ final class PortTest {
     @Test
     void aTlsHandshakeTimesOut() throws Exception {
         StreamLimits limits = limits(10, 10, Duration.ofMillis(200), Duration.ofSeconds(30));
-        try (WireClient client = client(new ClientSettings(true, 3, limits))) {
+        try (Wire client = client(new ClientSettings(true, 3, limits))) {
             client.send("\u0016\u0003\u0001");
             client.rest();
             assertEquals(1, clients().endpoint().counters().total(Event.TLS_FAILED));
@@ -248,9 +249,9 @@ final class PortTest {
     @Test
     void authenticationTimesOutAfterTls() throws Exception {
         StreamLimits limits = limits(10, 10, Duration.ofSeconds(30), Duration.ofSeconds(5));
-        try (WireClient client = client(new ClientSettings(true, 3, limits))) {
+        try (Wire client = client(new ClientSettings(true, 3, limits))) {
             client.startTls();
-            client.until("<connection-timeout");
+            client.upTo("<connection-timeout");
             assertEquals(1, clients().endpoint().counters().total(Event.TIMED_OUT));
         }
     }
@@ -261,16 +262,16 @@ final class PortTest {
                 new HandshakeLimits(10, 10, 10, 10), address -> false, () -> 0, new SimpleMeterRegistry());
         ClientSettings settings = new ClientSettings(
                 false, 3, limits(10, 2, Duration.ofSeconds(10), Duration.ofSeconds(30)), stoppedClock);
-        try (WireClient one = client(settings)) {
-            one.send(WireClient.OPEN).until("</stream:features>");
-            try (WireClient idle = connect()) {
+        try (Wire one = client(settings)) {
+            one.send(Wire.OPEN).upTo("</stream:features>");
+            try (Wire idle = connect()) {
                 awaitArrivals(2);
-                try (WireClient three = connect()) {
-                    three.send(WireClient.OPEN).until("</stream:features>");
+                try (Wire three = connect()) {
+                    three.send(Wire.OPEN).upTo("</stream:features>");
                     assertEquals("", idle.rest(), "the idle connection was displaced");
-                    try (WireClient four = connect()) {
+                    try (Wire four = connect()) {
                         assertTrue(
-                                four.send(WireClient.OPEN).rest().contains("<resource-constraint"),
+                                four.send(Wire.OPEN).rest().contains("<resource-constraint"),
                                 "handshakes in progress are kept");
                     }
                     assertEquals(1, clients().endpoint().arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
@@ -288,13 +289,13 @@ final class PortTest {
     @Test
     void directTlsIsResetOrWaitsForItsTurn() throws Exception {
         BusyGate busy = new BusyGate();
-        try (WireClient refused = client(new ClientSettings(true, 3, StreamLimits.DEFAULT, busy.gate))) {
+        try (Wire refused = client(new ClientSettings(true, 3, StreamLimits.DEFAULT, busy.gate))) {
             awaitArrivals(1);
             busy.fill(GROUP.next());
             assertThrows(SocketException.class, () -> refused.startTls("xmpp-client"));
         }
         busy.emptyQueue();
-        try (WireClient queued = connect()) {
+        try (Wire queued = connect()) {
             FutureTask<String> tls = new FutureTask<>(() -> queued.startTls("xmpp-client"));
             new Thread(tls, "queued client").start();
             busy.admitWhenQueued();
@@ -307,10 +308,10 @@ final class PortTest {
     void limitsConnectionsPerPort() throws Exception {
         ClientSettings settings =
                 new ClientSettings(false, 3, limits(1, 10, Duration.ofSeconds(10), Duration.ofSeconds(30)));
-        try (WireClient one = client(settings)) {
+        try (Wire one = client(settings)) {
             one.login("juliet", "balcony");
-            try (WireClient two = connect()) {
-                assertTrue(two.send(WireClient.OPEN).rest().contains("<resource-constraint"));
+            try (Wire two = connect()) {
+                assertTrue(two.send(Wire.OPEN).rest().contains("<resource-constraint"));
             }
             assertEquals(1, clients().endpoint().arrivals().total(ListenerConnectionLimiter.Event.REFUSED_FULL));
             assertEquals(1, clients().endpoint().connections());
@@ -320,7 +321,7 @@ final class PortTest {
     @Test
     void disconnectsAClientThatDoesNotRead() throws Exception {
         ClientSettings settings = new ClientSettings(false, 3, StreamLimits.DEFAULT);
-        try (WireClient client = client(settings)) {
+        try (Wire client = client(settings)) {
             client.login("juliet", "balcony");
             XmppStream stream = Objects.requireNonNull(host.stream);
             Message large = Message.of(
@@ -350,7 +351,7 @@ final class PortTest {
 
     @Test
     void aClientThatReadsAgainIsNoLongerSlow() throws Exception {
-        try (WireClient client = client(new ClientSettings(false, 3, StreamLimits.DEFAULT))) {
+        try (Wire client = client(new ClientSettings(false, 3, StreamLimits.DEFAULT))) {
             client.login("juliet", "balcony");
             XmppStream stream = Objects.requireNonNull(host.stream);
             Message large = Message.of(
@@ -365,15 +366,15 @@ final class PortTest {
                 stream.send(Message.of(
                         Message.Type.CHAT, null, null, Element.of("last", "y").build()));
             });
-            client.until("<last xmlns='y'/>");
-            client.send("<message><body>x</body></message>").until("<body>x</body>");
+            client.upTo("<last xmlns='y'/>");
+            client.send("<message><body>x</body></message>").upTo("<body>x</body>");
             assertTrue(host.events.contains("writable"), host.events.toString());
         }
     }
 
     @Test
     void closingThePortClosesAllStreams() throws Exception {
-        try (WireClient client = client(new ClientSettings(false, 3, StreamLimits.DEFAULT))) {
+        try (Wire client = client(new ClientSettings(false, 3, StreamLimits.DEFAULT))) {
             client.login("juliet", "balcony");
             CompletionStage<Void> closed = clients().close(GOODBYE);
             String last = client.rest();
@@ -396,21 +397,20 @@ final class PortTest {
                 this::tls,
                 host));
         for (boolean secured : new boolean[] {false, true}) {
-            try (WireClient component =
-                    new WireClient(Objects.requireNonNull(components).address())) {
+            try (Wire component = new Wire(Objects.requireNonNull(components).address())) {
                 if (secured) {
                     component.startTls();
                 }
-                component.send(open).until("id='");
-                component.send("<handshake>right</handshake>").until("<handshake/>");
+                component.send(open).upTo("id='");
+                component.send("<handshake>right</handshake>").upTo("<handshake/>");
                 assertEquals(secured, Objects.requireNonNull(host.stream).secured());
                 component
                         .send("<message from='bridge.example.com'><body>x</body></message>")
-                        .until("</message>");
+                        .upTo("</message>");
                 // A gateway passes on pictures that exceed the limit for a client's stanza.
                 component
                         .send("<message from='bridge.example.com'><body>" + "x".repeat(300_000) + "</body></message>")
-                        .until("</message>");
+                        .upTo("</message>");
             }
         }
     }
@@ -418,11 +418,11 @@ final class PortTest {
     @Test
     void everyStreamHasAnIdOfItsOwn() throws Exception {
         String first;
-        try (WireClient client = client(ClientSettings.DEFAULT)) {
-            first = client.send(WireClient.OPEN).until("xml:lang");
+        try (Wire client = client(ClientSettings.DEFAULT)) {
+            first = client.send(Wire.OPEN).upTo("xml:lang");
         }
-        try (WireClient client = connect()) {
-            assertNotEquals(first, client.send(WireClient.OPEN).until("xml:lang"));
+        try (Wire client = connect()) {
+            assertNotEquals(first, client.send(Wire.OPEN).upTo("xml:lang"));
         }
     }
 
@@ -440,14 +440,14 @@ final class PortTest {
                 8 * 1024 * 1024);
     }
 
-    private WireClient client(ClientSettings settings) throws IOException {
+    private Wire client(ClientSettings settings) throws IOException {
         clients = await(ClientPortListener.open(
                 GROUP, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), settings, this::tls, host));
         return connect();
     }
 
-    private WireClient connect() throws IOException {
-        return new WireClient(clients().address());
+    private Wire connect() throws IOException {
+        return new Wire(clients().address());
     }
 
     private TcpXmppStreamAcceptor clients() {
@@ -484,8 +484,8 @@ final class PortTest {
                 usual.maxWaiting(),
                 budgets);
         ClientSettings settings = new ClientSettings(false, 3, limits);
-        try (WireClient hostile = client(settings);
-                WireClient honest = client(settings)) {
+        try (Wire hostile = client(settings);
+                Wire honest = client(settings)) {
             hostile.startTls("xmpp-client");
             hostile.login("juliet", "hostile");
             assertThrows(
@@ -503,9 +503,9 @@ final class PortTest {
     void aFullPortSendsNoTextIntoAHandshake() throws Exception {
         ClientSettings settings =
                 new ClientSettings(false, 3, limits(1, 10, Duration.ofSeconds(10), Duration.ofSeconds(30)));
-        try (WireClient one = client(settings)) {
+        try (Wire one = client(settings)) {
             one.login("juliet", "balcony");
-            try (WireClient two = connect()) {
+            try (Wire two = connect()) {
                 assertEquals(-1, firstByte(two.send("\u0016\u0003\u0001")));
             }
         }
@@ -519,8 +519,8 @@ final class PortTest {
                 ComponentSettings.DEFAULT,
                 this::tls,
                 host));
-        try (WireClient silent = new WireClient(port.address());
-                WireClient started = new WireClient(port.address()).send("\u0016\u0003\u0001")) {
+        try (Wire silent = new Wire(port.address());
+                Wire started = new Wire(port.address()).send("\u0016\u0003\u0001")) {
             while (port.endpoint().connections() < 2) {
                 GROUP.submit(() -> {}).get();
             }
@@ -530,7 +530,7 @@ final class PortTest {
         }
     }
 
-    private static int firstByte(WireClient client) throws IOException {
+    private static int firstByte(Wire client) throws IOException {
         try {
             return client.socket().getInputStream().read();
         } catch (SocketException reset) {

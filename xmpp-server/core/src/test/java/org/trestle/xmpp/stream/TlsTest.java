@@ -42,6 +42,7 @@ import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls.Provider;
 import org.trestle.net.TlsExporter;
+import org.trestle.server.Wire;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
@@ -99,7 +100,7 @@ final class TlsTest {
     @ParameterizedTest
     @MethodSource("providers")
     void aClosedConnectionStillReportsTls(Provider provider) throws Exception {
-        try (WireClient client = client(provider, List.of())) {
+        try (Wire client = client(provider, List.of())) {
             client.startTls();
             client.login("juliet", "balcony");
         }
@@ -114,7 +115,7 @@ final class TlsTest {
         byte[] hash =
                 MessageDigest.getInstance("SHA-256").digest(SERVER.certificate().getEncoded());
         for (String version : List.of("TLSv1.3", "TLSv1.2")) {
-            try (WireClient client = client(provider, List.of())) {
+            try (Wire client = client(provider, List.of())) {
                 assertEquals(version, client.startTlsOf(List.of(version), "xmpp-client"));
                 client.login("juliet", "balcony");
                 assertArrayEquals(hash, channel().bindings().data("tls-server-end-point"));
@@ -128,7 +129,7 @@ final class TlsTest {
     void offersTlsExporterWhereSupported(Provider provider) throws Exception {
         boolean known = Runtime.version().feature() >= 25; // The client always uses the JDK.
         boolean exported = provider == Provider.OPENSSL || known;
-        try (WireClient client = client(provider, List.of())) {
+        try (Wire client = client(provider, List.of())) {
             client.startTls();
             client.login("juliet", "balcony");
             assertEquals(
@@ -140,7 +141,7 @@ final class TlsTest {
                 assertArrayEquals(TlsExporter.data(client.session()), ours);
             }
         }
-        try (WireClient client = connect()) {
+        try (Wire client = connect()) {
             client.startTlsOf(List.of("TLSv1.2"));
             client.login("juliet", "balcony");
             assertEquals(List.of("tls-server-end-point"), channel().bindings().types());
@@ -150,14 +151,14 @@ final class TlsTest {
     @ParameterizedTest
     @MethodSource("providers")
     void aClientCertificateIsOptional(Provider provider) throws Exception {
-        try (WireClient client = client(provider, List.of(CLIENT.certificate()))) {
+        try (Wire client = client(provider, List.of(CLIENT.certificate()))) {
             client.startTls();
             client.login("juliet", "balcony");
             assertEquals(List.of(), channel().certificates());
         }
         for (TestCertificate shown : List.of(CLIENT, UNTRUSTED)) {
             for (String version : List.of("TLSv1.3", "TLSv1.2")) {
-                try (WireClient client = connect().with(shown)) {
+                try (Wire client = connect().with(shown)) {
                     client.startTlsOf(List.of(version));
                     client.login("juliet", "balcony");
                     assertEquals(List.of(shown.certificate()), channel().certificates());
@@ -169,7 +170,7 @@ final class TlsTest {
     @ParameterizedTest
     @MethodSource("providers")
     void withoutACaNoCertificateIsRequested(Provider provider) throws Exception {
-        try (WireClient client = client(provider, List.of()).with(CLIENT)) {
+        try (Wire client = client(provider, List.of()).with(CLIENT)) {
             client.startTls();
             client.login("juliet", "balcony");
             assertEquals(List.of(), channel().certificates());
@@ -179,17 +180,15 @@ final class TlsTest {
     @ParameterizedTest
     @MethodSource("providers")
     void theDomainOfTheHandshakeIsTheOneOfTheStream(Provider provider) throws Exception {
-        try (WireClient client = client(provider, List.of()).withServerName("xn--bcher-kva.example")) {
+        try (Wire client = client(provider, List.of()).withServerName("xn--bcher-kva.example")) {
             client.startTls();
-            assertTrue(client.send(WireClient.OPEN).until("</stream:stream>").contains("<host-unknown"));
+            assertTrue(client.send(Wire.OPEN).upTo("</stream:stream>").contains("<host-unknown"));
         }
-        try (WireClient client = connect().withServerName("xn--bcher-kva.example")) {
+        try (Wire client = connect().withServerName("xn--bcher-kva.example")) {
             client.startTls();
-            client.send(WireClient.OPEN.replace("example.com", "bücher.example"))
-                    .until("</stream:features>");
+            client.send(Wire.OPEN.replace("example.com", "bücher.example")).upTo("</stream:features>");
         }
-        try (WireClient client =
-                connect().withServerName("node1.example.net")) { // This is a host name, not a served domain.
+        try (Wire client = connect().withServerName("node1.example.net")) { // This is a host name, not a served domain.
             client.startTls();
             client.login("juliet", "balcony");
         }
@@ -199,20 +198,19 @@ final class TlsTest {
     @MethodSource("providers")
     void withoutSniTheStreamHeaderSelectsTheCertificate(Provider provider) throws Exception {
         for (String second : List.of("bücher.example", "example.com")) {
-            try (WireClient client = client(provider, List.of()).withServerName("localhost")) {
-                client.send(WireClient.OPEN.replace("example.com", "bücher.example"))
-                        .until("</stream:features>");
+            try (Wire client = client(provider, List.of()).withServerName("localhost")) {
+                client.send(Wire.OPEN.replace("example.com", "bücher.example")).upTo("</stream:features>");
                 client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>")
-                        .until("<proceed");
-                client.until("/>");
+                        .upTo("<proceed");
+                client.upTo("/>");
                 client.startTls();
                 assertEquals("bücher.example", asked);
-                String answer = client.send(WireClient.OPEN.replace("example.com", second))
-                        .until(second.equals("example.com") ? "</stream:stream>" : "</stream:features>");
+                String answer = client.send(Wire.OPEN.replace("example.com", second))
+                        .upTo(second.equals("example.com") ? "</stream:stream>" : "</stream:features>");
                 assertEquals(second.equals("example.com"), answer.contains("<host-unknown"));
             }
         }
-        try (WireClient client = connect().withServerName("localhost")) {
+        try (Wire client = connect().withServerName("localhost")) {
             client.startTls();
             assertNull(asked);
             client.login("juliet", "balcony");
@@ -223,11 +221,11 @@ final class TlsTest {
     @MethodSource("providers")
     void transfersLargeStanzasInBothDirections(Provider provider) throws Exception {
         String body = "b".repeat(100_000);
-        try (WireClient client = client(provider, List.of())) {
+        try (Wire client = client(provider, List.of())) {
             client.startTls();
             client.login("juliet", "balcony");
             client.send("<message><body>" + body + "</body></message>");
-            assertTrue(client.until("</message>").contains(body));
+            assertTrue(client.upTo("</message>").contains(body));
         }
     }
 
@@ -284,7 +282,7 @@ final class TlsTest {
         return channel;
     }
 
-    private WireClient client(Provider provider, List<X509Certificate> authorities) throws IOException {
+    private Wire client(Provider provider, List<X509Certificate> authorities) throws IOException {
         if (clients == null) {
             tls = XmppTls.forClients(new RecordingKeyManager(SERVER.keys()), authorities, provider);
             clients = await(ClientPortListener.open(
@@ -297,8 +295,8 @@ final class TlsTest {
         return connect();
     }
 
-    private WireClient connect() throws IOException {
-        return new WireClient(Objects.requireNonNull(clients).address());
+    private Wire connect() throws IOException {
+        return new Wire(Objects.requireNonNull(clients).address());
     }
 
     private static <T> T await(CompletionStage<T> stage) {
