@@ -191,7 +191,22 @@ final class ConnectorLifecycleIT {
         private final CompletableFuture<String> lost = new CompletableFuture<>();
 
         Pinger(InetSocketAddress server, String name, String secret) throws IOException {
-            stream.connect(server, domain(name), secret, received::add, lost::complete);
+            stream.connect(server, domain(name), secret, this::receive, lost::complete);
+        }
+
+        /** The connector checks with requests of its own that the component is alive. */
+        private void receive(ReceivedStanza stanza) {
+            Map<String, String> attributes = stanza.attributes();
+            if (!"get".equals(attributes.get("type"))) {
+                received.add(stanza);
+                return;
+            }
+            try {
+                stream.send("<iq type='result' id='%s' from='%s' to='%s'/>"
+                        .formatted(attributes.get("id"), attributes.get("to"), attributes.get("from")));
+            } catch (IOException closed) {
+                // The stream reports its end through the other callback.
+            }
         }
 
         /** Returns the round-trip time in nanoseconds. */
