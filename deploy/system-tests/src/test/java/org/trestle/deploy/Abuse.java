@@ -6,7 +6,6 @@ import static org.trestle.deploy.HostileVisitor.Identity.GUEST;
 import static org.trestle.deploy.HostileVisitor.Identity.UNAUTHENTICATED;
 
 import java.nio.charset.StandardCharsets;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
@@ -166,9 +165,7 @@ enum Abuse {
                 registration.write("<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>u" + index
                         + "</username><password>secret</password></query></iq>");
                 guess.openStream(TestCluster.DOMAIN);
-                guess.write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
-                        + Base64.getEncoder().encodeToString(("\0erin\0guess" + index).getBytes(StandardCharsets.UTF_8))
-                        + "</auth>");
+                guess.write(RawClient.plainAuth("erin", "guess" + index));
                 guess.await("<failure");
             }
         });

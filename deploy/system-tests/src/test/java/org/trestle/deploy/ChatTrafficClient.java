@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
-import java.util.Base64;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
@@ -120,9 +119,7 @@ final class ChatTrafficClient implements AutoCloseable {
                 socket = connection;
             }
             XMLStreamReader in = open(connection);
-            String plain = '\0' + name + '\0' + password;
-            sendLocked("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
-                    + Base64.getEncoder().encodeToString(plain.getBytes(StandardCharsets.UTF_8)) + "</auth>");
+            sendLocked(RawClient.plainAuth(name, password));
             await(in, "success");
             in = open(connection);
             sendLocked("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>");

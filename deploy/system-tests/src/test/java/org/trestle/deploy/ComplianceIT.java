@@ -45,7 +45,7 @@ class ComplianceIT {
                         .contains("\"acceptsData\":true"));
         client = RawClient.tls(cluster.node(3), "127.0.0.1");
         client.openStream(DOMAIN);
-        client.write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>AG9saXZpYQBzZWNyZXQ=</auth>");
+        client.write(RawClient.plainAuth("olivia", "secret"));
         client.await("<success[^>]*>");
         client.write("<stream:stream to='" + DOMAIN
                 + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>");

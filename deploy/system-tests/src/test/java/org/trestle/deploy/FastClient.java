@@ -17,8 +17,7 @@ import javax.crypto.spec.SecretKeySpec;
 final class FastClient implements AutoCloseable {
     private static final String MECHANISM = "HT-SHA-256-NONE";
 
-    private final Socket socket;
-    private final StringBuilder received = new StringBuilder();
+    private final RawClient client;
     private final NodeProcess node;
     private final String user;
     private final String response;
@@ -26,8 +25,9 @@ final class FastClient implements AutoCloseable {
     private FastClient(NodeProcess node, String user, String mechanism, String initial) throws IOException {
         this.node = node;
         this.user = user;
-        socket = new Socket(node.address(), node.clientPort());
+        Socket socket = new Socket(node.address(), node.clientPort());
         socket.setSoTimeout(90_000);
+        client = new RawClient(socket);
         String request = "<stream:stream to='" + TestCluster.DOMAIN
                 + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>"
                 + "<authenticate xmlns='urn:xmpp:sasl:2' mechanism='" + mechanism + "'><initial-response>"
@@ -37,8 +37,8 @@ final class FastClient implements AutoCloseable {
                         : "<bind xmlns='urn:xmpp:bind:0'/><request-token xmlns='urn:xmpp:fast:0' mechanism='"
                                 + MECHANISM + "'/>")
                 + "</authenticate>";
-        socket.getOutputStream().write(bytes(request));
-        response = await("<(success|failure) .*?</\\1>");
+        client.write(request);
+        response = client.await("(?s)<(success|failure) .*?</\\1>");
     }
 
     /** Logs in with the password, binds a resource and requests a token. */
@@ -70,18 +70,7 @@ final class FastClient implements AutoCloseable {
     }
 
     void awaitStreamError() throws IOException {
-        await("<stream:error>");
-    }
-
-    private String await(String pattern) throws IOException {
-        Matcher matcher = Pattern.compile(pattern, Pattern.DOTALL).matcher(received);
-        byte[] buffer = new byte[8192];
-        while (!matcher.reset().find()) {
-            int count = socket.getInputStream().read(buffer);
-            assertTrue(count >= 0, () -> "closed before " + pattern + ": " + received);
-            received.append(new String(buffer, 0, count, StandardCharsets.ISO_8859_1));
-        }
-        return matcher.group();
+        client.await("<stream:error>");
     }
 
     private static byte[] bytes(String text) {
@@ -89,7 +78,7 @@ final class FastClient implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-        socket.close();
+    public void close() {
+        client.close();
     }
 }

@@ -11,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLParameters;
@@ -34,8 +33,7 @@ import org.junit.jupiter.api.Timeout;
 final class ProxyExamplesIT {
     private static final String DOMAIN = "example.com";
     private static final String PASSWORD = "green tea 42";
-    private static final String AUTH = "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
-            + Base64.getEncoder().encodeToString(("\0ann\0" + PASSWORD).getBytes(StandardCharsets.UTF_8)) + "</auth>";
+    private static final String AUTH = RawClient.plainAuth("ann", PASSWORD);
     private static final String BIND =
             "<iq xmlns='jabber:client' type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>";
     private static final String FORGED_HEADERS = "X-Forwarded-For: 127.0.0.1\r\nForwarded: for=127.0.0.1\r\n"

@@ -35,7 +35,7 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    /** Wraps a connection that a mock server has accepted. */
+    /** Wraps an open connection, such as one that a mock server has accepted. */
     RawClient(Socket accepted) {
         this.socket = accepted;
     }
@@ -73,15 +73,21 @@ public final class RawClient implements AutoCloseable {
         await("</stream:features>");
     }
 
+    /** Returns the element with which a client authenticates by SASL PLAIN, on any transport. */
+    public static String plainAuth(String user, String password) {
+        return auth(
+                "PLAIN",
+                Base64.getEncoder().encodeToString(("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static String auth(String mechanism, String response) {
+        return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='" + mechanism + "'>" + response + "</auth>";
+    }
+
     /** Authenticates, anonymously if there is no user, and binds a resource. Throws if the node refuses. */
     public void login(String domain, @Nullable String user, String password) throws IOException {
         openStream(domain);
-        String response = user == null
-                ? "='ANONYMOUS'>="
-                : "='PLAIN'>"
-                        + Base64.getEncoder()
-                                .encodeToString(("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8));
-        write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism" + response + "</auth>");
+        write(user == null ? auth("ANONYMOUS", "=") : plainAuth(user, password));
         String answer = await("(?s)<success[^>]*>|<failure.*?</failure>");
         if (!answer.startsWith("<success")) {
             throw new IOException("the node refused to authenticate " + user + ": " + answer);

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.util.Base64;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -156,8 +155,6 @@ record OutsideClient(String source, String host) {
     }
 
     private static String auth(String user) {
-        return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
-                + Base64.getEncoder().encodeToString(("\0" + user + "\0" + DmzSite.PASSWORD).getBytes(UTF_8))
-                + "</auth>";
+        return RawClient.plainAuth(user, DmzSite.PASSWORD);
     }
 }
