@@ -75,6 +75,9 @@ final class HandoverStates {
             return;
         }
         InboundAckTracker inbound = ResumableStream.of(session).inbound();
+        if (inbound.journal() != null && inbound.delivered() != inbound.safe()) {
+            session.attributes().put(ResumableStream.COUNT_IN_DOUBT, true);
+        }
         byte[] state = capture(session, committed);
         boolean mayBeInDoubt = inbound.journal() != null && inbound.hasPendingCommits();
         if (mayBeInDoubt) {

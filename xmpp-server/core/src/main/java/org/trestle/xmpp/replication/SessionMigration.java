@@ -29,6 +29,7 @@ import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.sm.DisconnectedPlaceholderStream;
 import org.trestle.xmpp.sm.RemoteResumption;
+import org.trestle.xmpp.sm.ResumableStream;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -193,15 +194,17 @@ final class SessionMigration implements RemoteResumption {
                         hasMoved -> hasMoved || !now.arrived.isDone() ? requested : now.arrived.thenApply(Optional::of))
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : now.replica.thenApply(replica ->
-                                (Supplier<ResumeResult>) () -> restore(session, replica, moved.get(), acknowledged)))
+                        : now.replica.thenApply(replica -> (Supplier<CompletionStage<ResumeResult>>)
+                                () -> restore(session, replica, moved.get(), acknowledged)))
                 // Queued behind the registration on the loop. Otherwise a change of standby could miss the session.
                 .whenComplete((restore, failed) -> session.runLater(() -> {
                     incoming.remove(session.id());
                     stopExpecting(knownBinding, failed);
-                    ResumeResult outcome = restore == null ? failed(session, failed) : restore.get();
+                    CompletionStage<ResumeResult> outcome = restore == null
+                            ? CompletableFuture.completedFuture(failed(session, failed))
+                            : restore.get();
                     sessions.sessionContext().failover().releaseBuffered(knownBinding);
-                    result.complete(outcome);
+                    outcome.thenAccept(result::complete);
                 }));
         return result;
     }
@@ -224,12 +227,16 @@ final class SessionMigration implements RemoteResumption {
         }
     }
 
-    private ResumeResult restore(
+    private CompletionStage<ResumeResult> restore(
             ClientSession session, SessionReplica replica, Binding binding, @Nullable Integer acknowledged) {
         // The previous node may have presumed that stanzas have arrived. The session does not end, because the count
         // may also be that of an attempt which the client has abandoned.
         boolean lacksStanzas = acknowledged != null && acknowledged - replica.acknowledged() < 0;
-        if (lacksStanzas) {
+        XmppStream stream = session.stream();
+        boolean isCountInDoubt =
+                ResumableStream.COUNT_IN_DOUBT.isSetIn(replica.state().attributes());
+        boolean staysDetached = acknowledged != null && (lacksStanzas || isCountInDoubt);
+        if (staysDetached) {
             session.attachStream(new DisconnectedPlaceholderStream(session.loop()));
         }
         replicator.loggedJournals().complete(session, replica);
@@ -237,21 +244,25 @@ final class SessionMigration implements RemoteResumption {
                 session,
                 replica,
                 binding,
-                lacksStanzas ? null : acknowledged,
+                staysDetached ? null : acknowledged,
                 sessions.sessionContext(),
                 cluster.level());
         if (session.isSuperseded()) {
             session.lifecycle().dropConnection();
             // This node was fenced while the session was moving here. Keep the session, and let the client retry.
-            return new ResumeResult.NotNow();
+            return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         if (lacksStanzas) {
             sessions.context().meters().resumptionRefused();
-            return new ResumeResult.Failed(
-                    StanzaError.Condition.ITEM_NOT_FOUND, session.management().handled());
+            return CompletableFuture.completedFuture(new ResumeResult.Failed(
+                    StanzaError.Condition.ITEM_NOT_FOUND, session.management().handled()));
+        }
+        if (acknowledged != null && isCountInDoubt) {
+            return ResumableStream.of(session).resume(stream, acknowledged);
         }
         sessions.context().meters().resumed();
-        return new ResumeResult.Resumed(session, session.management().handled());
+        return CompletableFuture.completedFuture(
+                new ResumeResult.Resumed(session, session.management().handled()));
     }
 
     private ResumeResult failed(ClientSession session, @Nullable Throwable failure) {

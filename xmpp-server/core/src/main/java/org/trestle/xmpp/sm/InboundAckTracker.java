@@ -30,7 +30,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      * How long the server delays its answer to an acknowledgement request until all received stanzas would survive a
      * failure of this node. After this time, it acknowledges only those stanzas that already would.
      */
-    private static final Duration PARTIAL_ACK_DELAY = Duration.ofSeconds(3);
+    static final Duration PARTIAL_ACK_DELAY = Duration.ofSeconds(3);
     /** The limit of pending acknowledgement requests. Beyond it the oldest is dropped. */
     private static final int MAX_PENDING_REQUESTS = 64;
 

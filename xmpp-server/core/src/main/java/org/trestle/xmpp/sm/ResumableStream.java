@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Timers;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -19,6 +20,7 @@ import org.trestle.xmpp.endpoint.duplicate.SequencePosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAttribute;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.StreamManagementOperations;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
@@ -32,6 +34,12 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  * loop.
  */
 public final class ResumableStream implements StreamManagementOperations, InboundAckTracker.Host {
+    /**
+     * Set while the replica from before a handover may have a higher count than this node reports. If the client got the lower
+     * count and did not resend, a failover to that replica would acknowledge its new stanzas in place of the old ones.
+     */
+    public static final SessionAttribute<Boolean> COUNT_IN_DOUBT = SessionAttribute.flag("count-in-doubt");
+
     private enum Mode {
         /** The client has not enabled stream management. */
         DISABLED,
@@ -397,10 +405,13 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
      *
      * @param acknowledged the number of stanzas that the client has received
      */
-    CompletionStage<ResumeResult> resume(XmppStream other, int acknowledged) {
+    public CompletionStage<ResumeResult> resume(XmppStream other, int acknowledged) {
         ResumeResult refusal = acceptResumption(acknowledged);
         if (refusal != null) {
             return CompletableFuture.completedFuture(refusal);
+        }
+        if (session.get(COUNT_IN_DOUBT)) {
+            return resumeAfter(awaitOwnReplica(), other, acknowledged);
         }
         boolean wasAttached = !session.isDetached();
         XmppStream previous = session.stream();
@@ -416,12 +427,33 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         if (inbound.isSettled()) {
             return CompletableFuture.completedFuture(attach(other));
         }
-        return inbound.awaitSettled(context.timers())
-                .thenComposeAsync(
-                        isSettled -> isSettled
-                                ? resume(other, acknowledged)
-                                : CompletableFuture.completedFuture(new ResumeResult.NotNow()),
-                        session::runLater);
+        return resumeAfter(inbound.awaitSettled(context.timers()), other, acknowledged);
+    }
+
+    /** Completes with true when this node's standby has the session, or with false if that takes too long. */
+    private CompletionStage<Boolean> awaitOwnReplica() {
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        Timers.Timer deadline =
+                context.timers().after(InboundAckTracker.PARTIAL_ACK_DELAY, () -> result.complete(false));
+        CompletionStage<?> replicated = replication.awaitJournal();
+        (replicated == null ? CompletableFuture.completedFuture(null) : replicated)
+                .thenRunAsync(
+                        () -> {
+                            deadline.cancel();
+                            session.set(COUNT_IN_DOUBT, false);
+                            result.complete(true);
+                        },
+                        session::onLoop);
+        return result;
+    }
+
+    private CompletionStage<ResumeResult> resumeAfter(
+            CompletionStage<Boolean> ready, XmppStream other, int acknowledged) {
+        return ready.thenComposeAsync(
+                isReady -> isReady && !other.hasEnded()
+                        ? resume(other, acknowledged)
+                        : CompletableFuture.completedFuture(new ResumeResult.NotNow()),
+                session::runLater);
     }
 
     /** Applies the count of a resuming client. Returns the answer if the session cannot be resumed, or else null. */
