@@ -57,7 +57,11 @@ final class AnsibleExample {
 
     /** Runs the playbook, which must succeed, and returns for each machine whether it reports a change. */
     List<Boolean> run(Path debian, String... options) throws IOException, InterruptedException {
-        return CHANGED.matcher(runExpecting(0, debian, options))
+        return changedMachines(runExpecting(0, debian, options));
+    }
+
+    static List<Boolean> changedMachines(String output) {
+        return CHANGED.matcher(output)
                 .results()
                 .map(count -> !count.group(1).equals("0"))
                 .toList();

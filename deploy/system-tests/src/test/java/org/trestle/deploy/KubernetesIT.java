@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.testing.Repository;
 
 /**
  * Operates the released chart and image on a real Kubernetes. The steps share one installation. Two users chat through the
@@ -147,6 +149,14 @@ final class KubernetesIT {
         kubernetes.await("exec calls-0 -- xmpp store status", "3 of 3 copies complete");
         users(Stream.concat(Stream.of("download", service), uploads.stream()).toArray(String[]::new));
         kubernetes.await("exec calls-0 -- xmpp alarms", "no active alarms");
+    }
+
+    @Test
+    @Order(0)
+    void theManualShowsTheQuorum() throws IOException {
+        String command = "kubectl exec calls-0 -- xmpp cluster status | grep ^Quorum";
+        new RecordedExample("kubernetes-quorum", "$ " + command + "\n" + kubernetes.run("sh", "-c", command))
+                .verify(Repository.file("docs/how-to/kubernetes.md"));
     }
 
     @Test

@@ -46,19 +46,17 @@ final class ManualExamplesIT {
             if (!page.toString().endsWith(".md")) {
                 continue;
             }
-            if ("write".equals(System.getProperty("trestle.golden"))) {
-                Files.writeString(page, RecordedExample.replaceAll(Files.readString(page), outputs));
-            }
+
             for (RecordedExample example : RecordedExample.findAll(Files.readString(page))) {
-                shown.add(example.name());
-                checks.add(() -> assertEquals(
-                        RecordedExample.withoutVolatileValues(example.text()),
-                        RecordedExample.withoutVolatileValues(outputs.getOrDefault(example.name(), "")),
-                        example.name() + " in " + page));
+                if (!RecordedExample.OF_DEPLOYMENTS.contains(example.name())) {
+                    shown.add(example.name());
+                    checks.add(() ->
+                            new RecordedExample(example.name(), outputs.getOrDefault(example.name(), "")).verify(page));
+                }
             }
         }
         assertEquals(outputs.keySet(), shown, "the pages show exactly the examples that the script records");
-        assertAll("examples are out of date; run this test with -Dtrestle.golden=write", checks);
+        assertAll(checks);
     }
 
     /** Returns the output of each example, by its name. */

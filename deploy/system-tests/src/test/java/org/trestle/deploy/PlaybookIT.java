@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.testing.Repository;
 
 /** Runs the Ansible example and other parallel automation against three minimal machines with the default timeouts. */
 @Tag("release")
@@ -71,7 +72,10 @@ final class PlaybookIT {
         String export = machines.run(1, "trestle settings export");
 
         List<String> processes = processes();
-        assertEquals(List.of(false, false, false), example.run(debian));
+        String secondRun = example.runExpecting(0, debian);
+        assertEquals(List.of(false, false, false), AnsibleExample.changedMachines(secondRun));
+        new RecordedExample("playbook-recap", secondRun.substring(secondRun.indexOf("PLAY RECAP")))
+                .verify(Repository.file("docs/how-to/ansible.md"));
         assertEquals(processes, processes());
         traffic.assertUninterrupted("the second run");
 

@@ -1,7 +1,13 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,6 +38,23 @@ record RecordedExample(String name, String text) {
     /** Lines whose number varies: a starting connector's moves between its connections, and the progress of a drain. */
     private static final Pattern VOLATILE_LINES = Pattern.compile("(?m)^(Failover +|client sessions):.*");
 
+    /** The examples that need machines or a Kubernetes, and that the tests of those record with {@link #verify}. */
+    static final Set<String> OF_DEPLOYMENTS = Set.of("playbook-recap", "kubernetes-quorum");
+
+    /** Compares this output with the example of the same name. With {@code -Dtrestle.golden=write}, it first updates the page. */
+    void verify(Path page) throws IOException {
+        if ("write".equals(System.getProperty("trestle.golden"))) {
+            Files.writeString(page, replaceAll(Files.readString(page), Map.of(name, text)));
+        }
+        assertEquals(
+                findAll(Files.readString(page)).stream()
+                        .filter(shown -> shown.name.equals(name))
+                        .map(shown -> withoutVolatileValues(shown.text))
+                        .toList(),
+                List.of(withoutVolatileValues(text)),
+                name + " in " + page + " is out of date; run this test with -Dtrestle.golden=write");
+    }
+
     static List<RecordedExample> findAll(String markdown) {
         return BLOCK.matcher(markdown)
                 .results()
@@ -40,10 +63,13 @@ record RecordedExample(String name, String text) {
                 .toList();
     }
 
-    /** Returns the page with the output of that name in each example. */
+    /** Returns the page with the output of that name in each example that has one. */
     static String replaceAll(String markdown, Map<String, String> outputs) {
         return BLOCK.matcher(markdown).replaceAll(block -> {
-            String text = outputs.getOrDefault(block.group(3), "")
+            if (!outputs.containsKey(block.group(3))) {
+                return Matcher.quoteReplacement(block.group());
+            }
+            String text = outputs.get(block.group(3))
                     .stripTrailing()
                     .indent(block.group(2).length());
             return Matcher.quoteReplacement(block.group(1) + text.replaceAll("(?m) +$", ""));
