@@ -71,11 +71,11 @@ public interface ResumptionHooks {
     }
 
     /**
-     * Records that this node has committed a message of the peer. Runs on the endpoint's event loop.
+     * Records the outcome of this node's commit of a message of the peer. Runs on the endpoint's event loop.
      *
      * @param channel the kind of message, within which the log compares sequence numbers
      */
-    default void onMessageCommitted(char channel, int number) {}
+    default void onMessageCommitted(char channel, int number, Tables.Outcome outcome) {}
 
     /**
      * Records a failed commit of a message that the peer {@linkplain #willResend will resend}. Runs on the endpoint's event

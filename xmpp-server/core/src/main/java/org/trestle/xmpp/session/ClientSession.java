@@ -377,8 +377,8 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     @Override
-    public void onMessageCommitted(char channel, int number) {
-        if (isResumable()) {
+    public void onMessageCommitted(char channel, int number, Tables.Outcome outcome) {
+        if (outcome.applied() && isResumable()) {
             skippedMessages().onCommitted(channel, number);
         }
     }

@@ -150,16 +150,15 @@ final class AccountArchiveStore implements AutoCloseable {
             return unconditional.build();
         };
         Supplier<Change> retried = () -> hasArchived(sender, number) && !sender.willResend() ? unnumbered.get() : built;
+        Consumer<Tables.Outcome> onOutcome = outcome -> sender.onMessageCommitted(channel, number, outcome);
         return services.delivery()
                 .commits()
                 .add(sender.loop(), CommitBatcher.Kind.ARCHIVED, () -> commit(built, sender, afterCommit))
-                .exceptionallyCompose(failure -> retry(retried, sender, failure, isRetried ? MAX_RETRIES : 0))
-                .handle((applied, failure) -> {
-                    if (failure == null) {
-                        if (applied) {
-                            sender.onMessageCommitted(channel, number);
-                        }
-                    } else if (!sender.willResend()) {
+                .thenAccept(onOutcome)
+                .exceptionallyCompose(
+                        failure -> retry(retried, sender, onOutcome, failure, isRetried ? MAX_RETRIES : 0))
+                .exceptionally(failure -> {
+                    if (!sender.willResend()) {
                         onFailure.accept(failure);
                     } else if (isRetried) {
                         sender.leaveToResend(
@@ -204,16 +203,28 @@ final class AccountArchiveStore implements AutoCloseable {
      * Commits a message again that only its sender archives. It has been delivered, so it can no longer be refused. Runs on
      * the sender's event loop, where the result completes too.
      */
-    private CompletionStage<Boolean> retry(
-            Supplier<Change> change, ConnectedPeer sender, Throwable failure, int retries) {
+    private CompletionStage<Void> retry(
+            Supplier<Change> change,
+            ConnectedPeer sender,
+            Consumer<Tables.Outcome> onOutcome,
+            Throwable failure,
+            int retries) {
         if (retries == 0 || sender.willResend() || CommitFailureStanzaErrors.isStateFull(failure)) {
             return CompletableFuture.failedFuture(failure);
         }
         return OptimisticUpdate.commit(
-                        next -> sender.commit(tables, next).thenApplyAsync(outcome -> outcome, sender::onLoop),
+                        next -> sender.commit(tables, next)
+                                .thenApplyAsync(
+                                        outcome -> {
+                                            onOutcome.accept(outcome);
+                                            return outcome;
+                                        },
+                                        sender::onLoop),
                         () -> new OptimisticUpdate.Plan<>(change.get(), true),
                         () -> new IllegalStateException("the sender's sequence number keeps changing"))
-                .exceptionallyComposeAsync(again -> retry(change, sender, again, retries - 1), sender::onLoop);
+                .thenAccept(done -> {})
+                .exceptionallyComposeAsync(
+                        again -> retry(change, sender, onOutcome, again, retries - 1), sender::onLoop);
     }
 
     /** Returns the archive ID of a message that may be one of several copies for an account's devices, and otherwise null. */
@@ -263,8 +274,8 @@ final class AccountArchiveStore implements AutoCloseable {
         return entries.isEmpty() ? write : write.append(entries, payload);
     }
 
-    /** Completes with whether the change was applied. */
-    private CompletionStage<Boolean> commit(Change change, ConnectedPeer sender, @Nullable Runnable afterCommit) {
+    private CompletionStage<Tables.Outcome> commit(
+            Change change, ConnectedPeer sender, @Nullable Runnable afterCommit) {
         CompletionStage<Tables.Outcome> written;
         try {
             written = sender.commit(tables, change);
@@ -276,9 +287,7 @@ final class AccountArchiveStore implements AutoCloseable {
         }
         return written.thenCompose(outcome -> {
             CompletionStage<?> copy = lateCopies.isEmpty() ? null : lateCopies.get(outcome.index());
-            return copy == null
-                    ? CompletableFuture.completedFuture(outcome.applied())
-                    : copy.handle((done, failed) -> outcome.applied());
+            return copy == null ? CompletableFuture.completedFuture(outcome) : copy.handle((done, failed) -> outcome);
         });
     }
 

@@ -283,8 +283,8 @@ public final class RoomCommitter {
         written.whenComplete((outcome, failed) -> sender.onLoop(() -> {
             if (failed != null) {
                 onMessageFailed(stanza, sender, position, failed);
-            } else if (outcome.applied()) {
-                sender.onMessageCommitted(ArchiveDeduplicationTable.ROOMS, position.sequenceNumber());
+            } else {
+                sender.onMessageCommitted(ArchiveDeduplicationTable.ROOMS, position.sequenceNumber(), outcome);
             }
         }));
         return written;
