@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class PodScriptTest {
     private static final String STUBS = """
             sleep() { [ "$1" != 60 ]; }
+            wait() { command wait; expired=yes; }
             trestle() { echo "trestle $*"; [ "$1" != config ] || ! grep wrong trestle.conf; }
             xmpp() { echo "xmpp $*: this node has left its cluster"; }
             """;
@@ -51,6 +52,11 @@ final class PodScriptTest {
         assertFalse(leaves(""), "the DNS is down");
         assertFalse(leaves("*) echo 192.0.2.1 ;;"), "a wildcard answers");
         assertTrue(leaves(PODS + "calls-last.*) echo 10.0.0.2 ;;"));
+    }
+
+    @Test
+    void aPodLeavesAlthoughTheDnsHasCachedTheEarlierSize() throws Exception {
+        assertTrue(leaves(PODS + "calls-last.*) if [ $expired ]; then echo 10.0.0.2; else echo 10.0.0.4; fi ;;"));
     }
 
     @Test
