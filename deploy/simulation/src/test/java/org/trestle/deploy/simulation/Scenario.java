@@ -176,12 +176,10 @@ final class Scenario {
         await(
                 "all queues and budgets are empty",
                 RECOVERY_TIMEOUT.plus(DEAD_PEER_TIMEOUT),
-                () -> leftoversExceptPresence().isEmpty(),
-                this::leftoversExceptPresence);
-        await(
-                "the departures have expired",
                 () -> {
-                    allNodes.forEach(node -> node.agePresence(DEPARTURE_RETENTION));
+                    if (leftoversExceptPresence().isEmpty()) {
+                        allNodes.forEach(node -> node.agePresence(DEPARTURE_RETENTION));
+                    }
                     return leftovers().isEmpty();
                 },
                 this::leftovers);
