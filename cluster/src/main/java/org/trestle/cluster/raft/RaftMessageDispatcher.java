@@ -49,6 +49,9 @@ final class RaftMessageDispatcher {
     private final BatchSequenceGuard sequences = new BatchSequenceGuard();
     private volatile long settledAt = Long.MAX_VALUE;
 
+    /** The term of {@link #settledAt}. Atomix announces a new leader before it reports the change of the role. */
+    private volatile long ledTerm;
+
     /** The objects that {@link RaftMessageDispatcher} needs to handle messages. */
     record Dependencies(
             AppendHandler appends,
@@ -75,12 +78,15 @@ final class RaftMessageDispatcher {
      */
     void becameLeader() {
         settledAt = raft.getLogWriter().getLastIndex();
+        ledTerm = raft.getTerm();
         dependencies.clock.lead(dependencies.timers.nanos());
     }
 
     /** Returns whether this node is the leader and has applied all entries from earlier terms. Thread-safe. */
     boolean settled() {
-        return raft.getRole() == RaftServer.Role.LEADER && raft.getLastApplied() >= settledAt;
+        return raft.getRole() == RaftServer.Role.LEADER
+                && raft.getTerm() == ledTerm
+                && raft.getLastApplied() >= settledAt;
     }
 
     CompletableFuture<RaftCodec.Envelope> serve(MemberId from, RaftCodec.Envelope message) {
