@@ -18,6 +18,7 @@ import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.transport.PeerTransport;
 
@@ -147,7 +148,7 @@ public final class BrokenLinkHandler {
 
     private LinkReport reportFor(NodeId recipient) {
         // A witness leads only for a moment, and its successor could choose differently.
-        boolean decides = log.status().leading() && liveness.serving() && !members.isWitness(transport.self());
+        boolean decides = isElected() && liveness.serving() && !members.isWitness(transport.self());
         long withdrawnEpoch = liveness.withdrawnEpoch();
         return new LinkReport(
                 links(),
@@ -252,12 +253,32 @@ public final class BrokenLinkHandler {
      * can fail for that reason, so the node forces an election if it still leads in the next round.
      */
     private void avoidLeadership() {
-        boolean mustResign = !rivals.isEmpty() && log.status().leading();
+        boolean mustResign = isElected() && (!rivals.isEmpty() || cannotCommitFirstEntry());
         suspendRaft.accept(mustResign && hasTriedTransfer);
         if (mustResign && !hasTriedTransfer) {
             log.transferLeadership();
         }
         hasTriedTransfer = mustResign;
+    }
+
+    /** Includes a leader that has not committed its first entry, which a broken link may prevent forever. */
+    private boolean isElected() {
+        return transport.self().equals(log.status().leader());
+    }
+
+    /** Votes and heartbeats are small, so a wrong MTU neither prevents an election nor ends the term. */
+    private boolean cannotCommitFirstEntry() {
+        LogStatus status = log.status();
+        if (status.leading()) {
+            return false;
+        }
+        List<LogStatus.Member> voters =
+                status.members().stream().filter(LogStatus.Member::voting).toList();
+        long reachable = voters.stream()
+                .filter(voter ->
+                        failingLinks.getOrDefault(voter.id(), Duration.ZERO).compareTo(lease.multipliedBy(2)) < 0)
+                .count();
+        return reachable <= voters.size() / 2;
     }
 
     /** See {@link org.trestle.cluster.api.Cluster#mayContinueWithout}. */

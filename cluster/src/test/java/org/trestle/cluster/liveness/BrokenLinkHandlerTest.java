@@ -8,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.BrokenLink;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.sim.SimNetwork;
 
@@ -124,5 +127,29 @@ final class BrokenLinkHandlerTest {
         watched.advance(ofMillis(600));
         assertTrue(watched.cluster.await(
                 one.links().mayContinueWithout(other.node().id())));
+    }
+
+    @Test
+    void aLeaderThatHasNotCommittedItsFirstEntryChoosesAnEndToo() {
+        watched.isLeaderUnsettled = true;
+        cutUntilOneWithdraws();
+        assertEquals(Set.of(), watched.resigned);
+    }
+
+    @Test
+    void suchALeaderResignsIfItsFullSizedPacketsReachNoQuorum() {
+        watched.isLeaderUnsettled = true;
+        for (LivenessCluster.Process follower : watched.byRole().subList(1, 4)) {
+            follower.node()
+                    .transport()
+                    .handle(
+                            "link-probe",
+                            (from, body) -> from.equals(leader.node().id())
+                                    ? new CompletableFuture<>()
+                                    : CompletableFuture.completedFuture(body));
+        }
+        leader.liveness().withdraw(NodeDownReason.LINK_BROKEN, true); // Like a witness, it then chooses no end.
+        watched.advance(ofSeconds(6));
+        assertEquals(Set.of(leader.node().id()), watched.resigned);
     }
 }

@@ -3,19 +3,24 @@ package org.trestle.cluster.liveness;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
+import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.sim.TestCluster;
 import org.trestle.cluster.sim.TestNode;
 import org.trestle.cluster.transport.SuspendableTransport;
@@ -37,6 +42,12 @@ final class LivenessCluster {
     final TestCluster cluster;
     /** The commands that declare a node lost wait for this stage. */
     CompletionStage<Void> declarationsPass = CompletableFuture.completedFuture(null);
+
+    /** Makes the leader look to its {@link BrokenLinkHandler} as if it had not committed its first entry. */
+    boolean isLeaderUnsettled;
+
+    /** The nodes that have forced an election. */
+    final Set<NodeId> resigned = new HashSet<>();
 
     private final Map<NodeId, Process> processes = new HashMap<>();
 
@@ -123,14 +134,39 @@ final class LivenessCluster {
                         .toString()));
         BrokenLinkHandler links = new BrokenLinkHandler(
                 node.transport(),
-                node.log(),
+                withUnsettledLeader(node.log()),
                 view,
                 StandbyAssignment.NONE,
                 liveness,
                 node.process(),
                 node.process(),
-                suspended -> {});
+                suspended -> {
+                    if (suspended) {
+                        resigned.add(node.id());
+                    }
+                });
         processes.put(node.id(), new Process(node, liveness, links, bus, received, serving));
+    }
+
+    private ReplicatedLog withUnsettledLeader(ReplicatedLog log) {
+        return (ReplicatedLog) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ReplicatedLog.class}, (proxy, method, arguments) -> {
+                    if (!isLeaderUnsettled) {
+                        return method.invoke(log, arguments);
+                    }
+                    LogStatus real = log.status();
+                    return method.getName().equals("status")
+                            ? new LogStatus(
+                                    false,
+                                    real.term(),
+                                    real.leader(),
+                                    real.commitIndex(),
+                                    real.appliedIndex(),
+                                    real.lastQuorumContact(),
+                                    real.members())
+                            : CompletableFuture.failedFuture(
+                                    new ClusterUnavailableException("no follower has caught up"));
+                });
     }
 
     private LivenessCommands announcer(TestNode node) {
