@@ -9,6 +9,7 @@ import static org.trestle.server.TestCluster.await;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -195,11 +196,15 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         assertNull(alice.next());
 
         apply.run();
-        byte[] session = next.directory.bindings(BOB).get(0).session().getBytes(StandardCharsets.UTF_8);
+        awaitBobRestored(next);
+        resumed(bob, 0, id, 0, 0).expectMessage("early");
+    }
+
+    private static void awaitBobRestored(TestCluster.Node node) throws Exception {
+        byte[] session = node.directory.bindings(BOB).get(0).session().getBytes(StandardCharsets.UTF_8);
         TestCluster.awaitCondition(
                 "the session is restored",
-                () -> await(next.answers.get("session-has").apply(session))[0] == 1);
-        resumed(bob, 0, id, 0, 0).expectMessage("early");
+                () -> await(node.answers.get("session-has").apply(session))[0] == 1);
     }
 
     @Test
@@ -541,5 +546,27 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         resumed(alice, 2, id, 0, 0).chat(bob.jid, "2");
         bob.expectMessage("1");
         bob.expectMessage("2");
+    }
+
+    @Test
+    void aMoveThatIsAppliedJustAfterItsTimeoutKeepsTheSession() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(2);
+        cluster.log().stall(next.id);
+        EventLoop loop = cluster.loop();
+        CompletableFuture<ResumeResult> attempt = bob.resuming(next, new Peer(loop, (BareJid) bob.jid.bare()), id, 0);
+        awaitSubmitted(next);
+
+        // The attempt's event loop learns of the timeout only after the move has been applied.
+        loop.submit(() -> {
+                    cluster.log().timeOut(next.id);
+                    cluster.log().release(next.id);
+                })
+                .sync();
+
+        assertEquals(new ResumeResult.NotNow(), await(attempt));
+        awaitBobRestored(next);
+        alice.chat(bob.jid, "1");
+        resumed(bob, 1, id, 0, 0).expectMessage("1");
     }
 }

@@ -58,7 +58,8 @@ final class SessionMigration implements RemoteResumption {
     /**
      * A session whose migration to this node is in progress.
      *
-     * @param arrived completes with its directory entry when this node has applied a move of the session to itself
+     * @param arrived completes with its directory entry when this node has applied a move of the session to itself. It is
+     *     cancelled if the attempt gives up first.
      */
     private record IncomingSession(
             ClientSession session, CompletableFuture<Binding> arrived, CompletableFuture<SessionReplica> replica) {}
@@ -190,15 +191,15 @@ final class SessionMigration implements RemoteResumption {
         CompletionStage<Optional<Binding>> requested = move.get();
         requested
                 .handle((moved, failed) -> failed == null && moved.isPresent())
-                .thenCompose(
-                        hasMoved -> hasMoved || !now.arrived.isDone() ? requested : now.arrived.thenApply(Optional::of))
+                .thenCompose(hasMoved ->
+                        hasMoved || now.arrived.cancel(false) ? requested : now.arrived.thenApply(Optional::of))
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Supplier<CompletionStage<ResumeResult>>)
                                 () -> restore(session, replica, moved.get(), acknowledged)))
                 // Queued behind the registration on the loop. Otherwise a change of standby could miss the session.
                 .whenComplete((restore, failed) -> session.runLater(() -> {
-                    incoming.remove(session.id());
+                    incoming.remove(session.id(), now);
                     stopExpecting(knownBinding, failed);
                     CompletionStage<ResumeResult> outcome = restore == null
                             ? CompletableFuture.completedFuture(failed(session, failed))
@@ -347,7 +348,8 @@ final class SessionMigration implements RemoteResumption {
      * @param haveSendersMoved whether one sender's stanzas for the session may be buffered on two nodes
      */
     void movedHere(Binding before, Binding after, SessionMove move, boolean isReplay, boolean haveSendersMoved) {
-        if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
+        IncomingSession awaited = claim(after);
+        if (awaited == null && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
             // This node requested the move, but stopped waiting for it: the request timed out before its log entry was
             // committed. This node may even be fenced by now. Restore the session without a connection, so that the
             // client can retry its resumption.
@@ -357,11 +359,11 @@ final class SessionMigration implements RemoteResumption {
                     null,
                     () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
-        IncomingSession now = incoming.get(after.session());
+        IncomingSession now = awaited == null ? claim(after) : awaited;
         if (now != null) {
             boolean isRecovered = endpoints.get(after.session()) != null;
             ReplicaWriter.of(now.session).arrived(move.index());
-            now.arrived.complete(after);
+
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
             fallback.guard(move, replicator.fetch(move, before.waiting())).whenComplete((replica, failed) -> {
@@ -376,6 +378,16 @@ final class SessionMigration implements RemoteResumption {
                 }
             });
         }
+    }
+
+    /** Returns the attempt that restores a session which has arrived, or null if there is none or it has just given up. */
+    private @Nullable IncomingSession claim(Binding arrived) {
+        IncomingSession attempt = incoming.get(arrived.session());
+        if (attempt != null && !attempt.arrived.complete(arrived) && attempt.arrived.isCancelled()) {
+            incoming.remove(arrived.session(), attempt);
+            return null;
+        }
+        return attempt;
     }
 
     private static void restoreAfterGrace(IncomingSession incoming, SessionReplica replica) {
