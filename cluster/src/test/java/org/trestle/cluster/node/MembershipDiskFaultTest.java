@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.raft.SmallLogs;
 import org.trestle.testing.crash.DiskFault;
@@ -59,6 +60,12 @@ final class MembershipDiskFaultTest {
         forEachFault(root, SWITCH, run -> run.leave(false));
     }
 
+    @Test
+    void takingOverFromALostSite(@TempDir Path root) {
+        // The copy of the log is temporary. A failure in it halts the process before anything has changed.
+        forEachFault(root, "(?!cluster\\.copy)" + ALL_FILES, Run::takeOver);
+    }
+
     private static void forEachFault(Path root, String targets, FileRecording.Step<Run> test) {
         DiskFault.forEachConcurrently(fault -> {
             try (LoopbackCluster nodes = new LoopbackCluster(SmallLogs.engine())) {
@@ -75,6 +82,7 @@ final class MembershipDiskFaultTest {
         private final Path data;
         private final DiskFault fault;
         private ClusterNode node;
+        private boolean hasSites;
 
         Run(LoopbackCluster nodes, Path root, DiskFault fault) {
             this.nodes = nodes;
@@ -112,6 +120,35 @@ final class MembershipDiskFaultTest {
                     });
         }
 
+        void takeOver() throws Exception {
+            hasSites = true;
+            ClusterNode member = foundCluster();
+            LoopbackCluster.join(start(data), member, true);
+            nodes.agree(member, node);
+            awaitBackgroundWrites();
+            NodeId asMember = node.self();
+            await(node.close());
+            await(member.close());
+            start(data); // The node would otherwise have to wait until its lease has expired.
+            survivesPowerFailure(
+                    files -> complete(true, survivor -> {
+                        if (survivor.self().equals(asMember)) {
+                            await(survivor.siteRecovery().takeOver(progress -> {}));
+                        }
+                    }),
+                    survivor -> {
+                        nodes.agree(survivor);
+                        assertNotEquals(asMember, survivor.self());
+                        assertEquals("alice", LoopbackCluster.text(survivor, "users", "alice"));
+                        assertEquals(1, survivor.siteRecovery().formerMembers().size());
+                    });
+        }
+
+        private ClusterNode open(Path directory, int number, String site) throws Exception {
+            return nodes.open(
+                    nodes.settings(directory, number, LEASE).withPlacement(new Placement(hasSites ? site : "", false)));
+        }
+
         /** Those writes would otherwise shift the numbers of the procedure's own, so that some would never fail. */
         private void awaitBackgroundWrites() throws Exception {
             nodes.until(() -> node.certificates().status() != null
@@ -122,7 +159,7 @@ final class MembershipDiskFaultTest {
         }
 
         private ClusterNode foundCluster() throws Exception {
-            ClusterNode member = nodes.open(nodes.settings(data.resolveSibling("member"), 2 * fault.number(), LEASE));
+            ClusterNode member = open(data.resolveSibling("member"), 2 * fault.number(), "east");
             await(member.initialize(progress -> {}));
             LoopbackCluster.put(member, "users", "alice");
             return member;
@@ -130,7 +167,7 @@ final class MembershipDiskFaultTest {
 
         private ClusterNode start(Path directory) throws Exception {
             DurableFiles.forceDirectories(directory, 1); // A process does this when it locks the directory.
-            node = nodes.open(nodes.settings(directory, 2 * fault.number() + 1, LEASE));
+            node = open(directory, 2 * fault.number() + 1, "west");
             return node;
         }
 
