@@ -332,4 +332,20 @@ final class ComponentDepartureTest extends PictureFixture {
 
         bridge.expectMessage("last");
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNodeThatWasPausedAnnouncesADepartureOnlyIfItStillServes(boolean stillServes) throws Exception {
+        send(alice, JOIN);
+        TestCluster.Node paused = cluster.node(2);
+        paused.leaseDecision = new CompletableFuture<>();
+        loseNode(0);
+        assertEquals(Set.of(alice.jid), available(bridge).keySet());
+
+        paused.serving = stillServes;
+        paused.leaseDecision.complete(null);
+
+        assertEquals(
+                stillServes ? Set.of() : Set.of(alice.jid), available(bridge).keySet());
+    }
 }

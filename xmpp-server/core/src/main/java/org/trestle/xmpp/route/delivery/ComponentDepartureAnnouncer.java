@@ -12,6 +12,7 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.LeaseState;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
@@ -103,6 +104,22 @@ final class ComponentDepartureAnnouncer {
             meters.announced();
             router.accept(ComponentDepartures.of(from.jid(), to, isLate ? 0 : index));
         }
+    }
+
+    /**
+     * Returns whether a departure must wait until this node knows that it was not declared lost during a pause. If it was, the sender
+     * may have returned over the component's next connection, and the other nodes have repeated the departures that still hold.
+     */
+    boolean defersAfterPause(Envelope departure) {
+        LeaseState lease = cluster.leaseState();
+        if (lease == LeaseState.IN_DOUBT) {
+            cluster.awaitLeaseDecision().thenRun(() -> {
+                if (cluster.leaseState() != LeaseState.ENDED) {
+                    router.accept(departure);
+                }
+            });
+        }
+        return lease != LeaseState.VALID;
     }
 
     void connectionChanged(String domain) {

@@ -80,10 +80,12 @@ public final class ComponentPresenceTracker {
         return !isUnlisted || unlisted.onSent(from, to, true);
     }
 
-    /** Returns whether this node knows the sender of a departure as available. */
-    boolean contradicts(Envelope departure) {
+    /** Returns whether this node knows the sender of a departure as available, or cannot tell yet. */
+    boolean withholds(Envelope departure) {
         Jid from = Objects.requireNonNull(departure.stanza().from());
-        return isAvailableAgain(from, departure.recipient()) || unlisted.contains(from, departure.recipient());
+        return announcer.defersAfterPause(departure)
+                || isAvailableAgain(from, departure.recipient())
+                || unlisted.contains(from, departure.recipient());
     }
 
     /** Returns whether the recipient has, or is about to get, the presence of the session that has an address now. */

@@ -112,7 +112,7 @@ public final class PresenceTracker {
             return false;
         }
         if (envelope.sequence().isOfDepartures()) {
-            return components.contradicts(envelope);
+            return components.withholds(envelope);
         }
         if (!(presence.from() instanceof FullJid from)
                 || senders.of(envelope).session().isEmpty()) {
