@@ -143,6 +143,7 @@ public final class PresenceBroadcaster
             Frame.Broadcast broadcast = new Frame.Broadcast(session.id(), false, presence);
             sender.send(session, broadcast);
             accept(session.address(), broadcast, subscribers);
+            repairer.checkOrigin(session.address(), session.id(), cluster.self());
         }
     }
 
