@@ -19,6 +19,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.session.ClientSession;
 
 /** A session learns what has happened to its contacts while it had no node. */
 final class MissedContactChangesTest extends PictureFixture {
@@ -249,5 +250,30 @@ final class MissedContactChangesTest extends PictureFixture {
             pass(1);
             return available(bridge).equals(Map.of(bob.jid, "here"));
         });
+    }
+
+    @Test
+    void theLastBroadcastOfAReplacedSessionDoesNotOutlastItsSuccessor() throws Exception {
+        Peer watcher = cluster.node(1).client("alice", "watching");
+        status(watcher, "here");
+        subscribe(watcher, bob);
+        status(bob, "first");
+        ClientSession replaced = (ClientSession) bob.endpoint();
+        status(cluster.node(2).client("bob", "b"), "successor");
+        pass(3);
+
+        // The session's event loop was already handling this presence when its node applied the replacement.
+        Presence late = presence(Presence.Type.AVAILABLE, null, "late").withFrom(bob.jid);
+        replaced.loop()
+                .submit(() -> cluster.node(1)
+                        .core
+                        .sessions()
+                        .sessionContext()
+                        .broadcasts()
+                        .broadcast(replaced, late))
+                .sync();
+        pass(3);
+
+        assertEquals("successor", available(watcher).get(bob.jid));
     }
 }
