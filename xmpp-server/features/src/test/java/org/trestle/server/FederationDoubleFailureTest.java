@@ -115,6 +115,10 @@ final class FederationDoubleFailureTest {
         return FrameType.of(frame) == FrameType.FEDERATION && frame.getByte(frame.readerIndex() + 1) == APPEND_FRAME;
     }
 
+    private static boolean isDrop(ByteBuf frame) {
+        return FrameType.of(frame) == FrameType.FEDERATION && frame.getByte(frame.readerIndex() + 1) == DROP_FRAME;
+    }
+
     /** Drops the stanzas that a node replicates from now on, and returns their counter. */
     private AtomicInteger dropReplicatedStanzas(int node) {
         AtomicInteger dropped = new AtomicInteger();
@@ -153,8 +157,7 @@ final class FederationDoubleFailureTest {
         TestCluster.Node former = a.cluster.node(standbyOf(0, 0));
         TestCluster.Node successor = a.cluster.node(bystander);
         a.cluster.settle();
-        a.cluster.node(0).dropsFrames = frame ->
-                FrameType.of(frame) == FrameType.FEDERATION && frame.getByte(frame.readerIndex() + 1) == DROP_FRAME;
+        a.cluster.node(0).dropsFrames = FederationDoubleFailureTest::isDrop;
         a.cluster.declareLost(former);
         awaitCondition("the owner has another standby", () -> standbyOf(0, 0) == bystander);
         sendAndAwaitAcknowledgement();
@@ -170,6 +173,37 @@ final class FederationDoubleFailureTest {
         awaitCondition("the former standby has asked for the link", () -> polls.get() > 0);
         a.cluster.log().lag(successor.id, false);
         expectAllOnceAndInOrder();
+    }
+
+    @Test
+    void aReturningOwnerResendsWhatAFormerStandbyLacksAlthoughItsSenderHasLeft() throws Exception {
+        start(3);
+        int formerNumber = standbyOf(0, 0);
+        TestCluster.Node owner = a.cluster.node(0);
+        TestCluster.Node former = a.cluster.node(formerNumber);
+        TestCluster.Node successor = a.cluster.node(bystander);
+        a.cluster.settle();
+        owner.dropsFrames = FederationDoubleFailureTest::isDrop;
+        a.cluster.declareLost(former);
+        awaitCondition("the owner has another standby", () -> standbyOf(0, 0) == bystander);
+        alice = a.client(0, "carol");
+        alice.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled");
+        sendAndAwaitAcknowledgement();
+
+        // The current standby hangs, so the former one takes the link over with its outdated replica.
+        a.cluster.log().lag(owner.id, true);
+        former.startNewEpoch();
+        a.cluster.log().lag(successor.id, true);
+        successor.answers.put("federation-takeover", request -> CompletableFuture.completedFuture(new byte[] {0}));
+        successor.cutOff = true;
+        a.lose(0);
+        awaitCondition("the former standby has taken the link over", () -> queuedOn(formerNumber) == 1);
+        owner.dead = false;
+        a.cluster.log().cut(owner.id, false);
+        a.cluster.log().lag(owner.id, false);
+        owner.startNewEpoch();
+
+        awaitCondition("the former owner has resent its queue", () -> queuedOn(formerNumber) == MESSAGES + 1);
     }
 
     @Test

@@ -89,6 +89,9 @@ final class DomainLink {
     /** When this node last learned that it was declared lost. */
     private OptionalLong lostNanos = OptionalLong.empty();
 
+    /** The standbys that this node had at that time, if it owned the link. */
+    private List<NodeId> standbysAtLoss = List.of();
+
     /** @param creator the principal to which this node charges the link */
     DomainLink(OutboundLinkDependencies services, DomainPair pair, Principal creator) {
         this.services = services;
@@ -345,9 +348,15 @@ final class DomainLink {
         }
     }
 
-    /** Tests a stanza of this node's former queue. If its client got an acknowledgement, the replica has it too. */
+    /**
+     * Tests a stanza of this node's former queue. If its client got an acknowledgement, the standbys have it too. Any other new
+     * owner may lack it.
+     */
     private boolean isAbandoned(QueuedStanza stanza) {
-        return lostNanos.isPresent() && stanza.queuedNanos() - lostNanos.getAsLong() <= 0 && hasSenderLeft(stanza);
+        return standbysAtLoss.stream().anyMatch(standby -> standby.equals(ownership.node()))
+                && lostNanos.isPresent()
+                && stanza.queuedNanos() - lostNanos.getAsLong() <= 0
+                && hasSenderLeft(stanza);
     }
 
     /** Starts the failover of this link if the lost node was its owner. */
@@ -355,6 +364,7 @@ final class DomainLink {
         if (node.equals(services.cluster.self())) {
             replica.ownEpochEnded();
             lostNanos = OptionalLong.of(services.federation.nanos());
+            standbysAtLoss = sender == null ? List.of() : sender.standbys();
             forwarder.drainTo(buffer::addReturned);
             buffer.discardUnacknowledged(this::hasSenderLeft);
             if (!buffer.isEmpty()) {

@@ -525,6 +525,11 @@ final class LinkSender {
         replicator.whenReplicated(task);
     }
 
+    /** Returns the nodes on whose replicas the acknowledgements rely. */
+    List<NodeId> standbys() {
+        return replicator.standbys();
+    }
+
     String backlog() {
         return isConnected() ? progress.backlog(services.federation.nanos()) : "";
     }

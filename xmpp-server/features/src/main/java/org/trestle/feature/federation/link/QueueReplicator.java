@@ -32,6 +32,9 @@ final class QueueReplicator {
      */
     private final Set<NodeId> replicas = new LinkedHashSet<>(2);
 
+    /** The standbys to which the whole queue was last sent. Unlike {@link #replicas}, it does not shrink while this node is cut off. */
+    private List<NodeId> standbys = List.of();
+
     private int ticks;
 
     QueueReplicator(OutboundLinkDependencies services, DomainPair pair, OutboundQueue queue) {
@@ -40,13 +43,18 @@ final class QueueReplicator {
         this.queue = queue;
     }
 
+    List<NodeId> standbys() {
+        return standbys;
+    }
+
     boolean hasReplica() {
         return !replicas.isEmpty();
     }
 
     /** Sends the whole queue to the current standbys, and then deletes the replicas on former ones. */
     void resynchronize() {
-        services.standby.nodes().forEach(this::sendQueue);
+        standbys = services.standby.nodes();
+        standbys.forEach(this::sendQueue);
         if (!services.standby.nodes().containsAll(replicas)) {
             whenReplicated(this::dropFormerStandbys);
         }
