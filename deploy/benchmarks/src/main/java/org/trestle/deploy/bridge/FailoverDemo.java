@@ -64,7 +64,13 @@ final class FailoverDemo {
                         "FAILURE: not all users and call bridges could log in; check that the cluster is running");
                 return false;
             }
-            pause(500); // Wait until all users have joined the room.
+            // An acknowledgement also covers the user's join, without which it would miss the first room messages.
+            long connected = System.nanoTime();
+            users.requestAcknowledgements(connected);
+            if (!await(() -> users.isAcknowledgedSince(connected))) {
+                System.out.println("FAILURE: not all users could join the room; check that the cluster has a quorum");
+                return false;
+            }
             users.resetCounts();
             users.send(SEND_INTERVAL_MILLIS);
             traffic.send(SEND_INTERVAL_MILLIS);
