@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -16,6 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
@@ -347,5 +350,23 @@ final class ComponentDepartureTest extends PictureFixture {
 
         assertEquals(
                 stillServes ? Set.of() : Set.of(alice.jid), available(bridge).keySet());
+    }
+
+    @Test
+    void aSkippedDepartureConfirmsNothingOnAStreamThatHasEndedUnnoticed() throws Exception {
+        Endpoint connection = bridge.endpoint();
+        AtomicInteger receipts = new AtomicInteger();
+        Envelope departure = new Envelope(LOGOUT, null, 0).withReceipt(receipts::incrementAndGet);
+
+        connection
+                .loop()
+                .submit(() -> {
+                    connection.recordSkipped(departure);
+                    connection.stream().drop(); // As during the handshake, the endpoint is not told.
+                    connection.recordSkipped(departure);
+                })
+                .sync();
+
+        assertEquals(1, receipts.get(), "a second receipt would cover the stanzas that the stream has refused");
     }
 }
