@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.xmpp.route.bus.FrameType;
@@ -63,13 +65,13 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         assertEquals(1, await(acknowledged));
     }
 
-    @Test
-    void aFailoverWaitsForWhatTheSendersPreviousNodeHasKept() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFailoverWaitsForWhatTheSendersPreviousNodeHasKept(boolean startsAfterTheMove) throws Exception {
         String sender = enabled(alice);
         String recipient = enabled(bob);
         cluster.settle();
         TestCluster.Node previous = cluster.node(0);
-        TestCluster.Node current = cluster.node(2);
         cluster.node(1).dropsFrames = FrameType::isReplication;
         previous.keepsDeliveredFrames = true;
         send(alice, RESOURCE, "1");
@@ -79,6 +81,8 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         loseNode(1);
         send(moved, RESOURCE, "2");
         cluster.settleAll();
+
+        TestCluster.Node current = startsAfterTheMove ? cluster.addNode() : cluster.node(2);
 
         // The previous node applies Bob's move only after his replica has been fetched. His event loop is busy
         // meanwhile, so that the test does not depend on its own speed.

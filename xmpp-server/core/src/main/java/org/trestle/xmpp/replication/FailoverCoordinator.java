@@ -85,7 +85,9 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         this.migration = new SessionMigration(sessions, cluster, endpoints, replicator);
         this.adoptions = new AdoptionScheduler(timers);
         this.fencedError = fencedError;
-        this.sendersMovedUntilNanos = timers.nanos();
+        // This process has not seen the recent moves of the sessions that exist already.
+        this.sendersMovedUntilNanos =
+                timers.nanos() + (cluster.directory().size() > 0 ? SENDER_MOVE_WINDOW.toNanos() : 0);
         this.subscriptions = List.of(cluster.directory().listen(this), cluster.onServing(this::onServingChanged));
     }
 
