@@ -362,7 +362,7 @@ final class ComponentDepartureTest extends PictureFixture {
                 .loop()
                 .submit(() -> {
                     connection.recordSkipped(departure);
-                    connection.stream().drop(); // As during the handshake, the endpoint is not told.
+                    connection.stream().drop(); // As during the handshake, the endpoint is not notified.
                     connection.recordSkipped(departure);
                 })
                 .sync();

@@ -266,7 +266,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     @Override
     public void recordSkipped(StanzaOrigin origin) {
         // The receipt would also cover the earlier stanzas that a closed connection has not accepted.
-        // During the handshake, the stream ends before this endpoint is told.
+        // During the handshake, the stream ends before this endpoint is notified.
         if (isOpen() && !stream().hasEnded()) {
             unwritten.skip(origin);
             components.delivery().sendReceipts();
