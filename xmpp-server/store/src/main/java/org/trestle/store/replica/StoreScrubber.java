@@ -85,6 +85,10 @@ final class StoreScrubber {
 
     private void enqueue() {
         LatestStoreWritePosition head = worker.received();
+                if (head == null && !executor.isShutdown()) {
+            // The node has not applied its log yet. After an outage, that takes until a quorum is back.
+            request();
+        }
         if (head == null || !isReadable() || !queued.compareAndSet(false, true)) {
             return;
         }

@@ -80,6 +80,10 @@ public final class StoreCluster implements AutoCloseable, Timers {
         return log;
     }
 
+        public int logLength() {
+        return entries.size();
+    }
+
     public Member node(int index) {
         return members.get(index);
     }

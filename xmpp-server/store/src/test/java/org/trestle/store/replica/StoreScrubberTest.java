@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +32,21 @@ final class StoreScrubberTest extends StoreFixture {
 
         cluster.node(1).stop();
         cluster.runUntil(() -> failing.value() == 0);
+    }
+
+        @Test
+    void aNodeThatWaitsForAQuorumAfterItsStartScrubsWhenItHasOne() throws Exception {
+        StoreCluster.Member member = cluster.node(1);
+        member.stop();
+        member.startWithoutLast(cluster.logLength());
+        cluster.advance(Duration.ofMinutes(1));
+        Counter scrubs = member.registry.counter("store.scrubs");
+        assertEquals(0, scrubs.count());
+
+        member.receiveLast(cluster.logLength());
+        assertEquals(StoreHealth.State.COMPLETE, state(1));
+
+        cluster.advanceAndAwait(Duration.ofMinutes(1), () -> scrubs.count() == 1);
     }
 
     @Test
