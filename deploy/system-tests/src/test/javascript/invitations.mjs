@@ -45,6 +45,8 @@ await button("Create the link").click();
 await page.goto((await dialog.locator("code").innerText()).trim());
 await picture("invite-created");
 await finish("Close");
+// The links of the other tests can fill the first page.
+await consolePage.getByRole("searchbox").fill("onerror");
 await row("<img src=x").getByText("Family").waitFor();
 await picture("invite-list");
 await page.getByLabel("User name").fill("Alice");

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 /** Introduces one fault after another in a cluster of three nodes, and checks that the doctor command names each. */
 @Timeout(600)
 @Tag("system")
+@Tag("alone") // The doctor would name a busy host first.
 final class DoctorIT {
     /** The time allowed for a cause to be reported. The test host may pause meanwhile. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

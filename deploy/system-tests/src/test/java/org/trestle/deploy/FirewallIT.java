@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(300)
 @Tag("system")
+@Tag("alone") // The doctor would name a busy host first.
 final class FirewallIT {
     private static final String RELAYED = "24000-29999";
     private static final int WRONG = 3;

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("system")
+@Tag("alone") // The doctor would name a busy host first.
 final class OutsideDiagnosisIT {
     private static final String RANGE = "24000-29999";
     private static final String PASSWORD = "a long password";
