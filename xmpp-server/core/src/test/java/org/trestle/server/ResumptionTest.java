@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -127,6 +128,38 @@ final class ResumptionTest extends ResumptionFixture {
         alice.expectNothing();
         assertEquals(1, counted("lost"));
         assertEquals(1, counted("resumed"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "stanza", "acknowledgement"})
+    void messagesThatCameWithTheBindResultAreKeptUntilTheClientReacts(String reaction) throws Exception {
+        enabled(bob);
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        Peer second = replace(bob);
+        second.expectMessage("1");
+        enabled(second);
+        alice.chat(bob.jid, "2");
+        second.expectMessage("2");
+        switch (reaction) {
+            case "stanza" -> second.chat(alice.jid, "here");
+            case "acknowledgement" -> second.acknowledge(0);
+            default -> second.breakConnection();
+        }
+
+        Peer third = replace(second);
+
+        if (reaction.equals("nothing")) {
+            third.expectMessage("1");
+        }
+        third.expectMessage("2");
+        third.expectNothing();
+    }
+
+    /** On the same event loop, the previous session's queue arrives before the result of the binding. */
+    private Peer replace(Peer previous) throws Exception {
+        FullJid jid = (FullJid) previous.jid;
+        return Peer.bind(cluster.node(1), previous.endpoint().loop(), jid.bareJid(), jid.resource());
     }
 
     @Test

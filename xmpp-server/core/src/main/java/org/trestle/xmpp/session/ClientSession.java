@@ -359,7 +359,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     protected long stateBytes() {
-        return presenceState.footprint() + manager.replication().footprint();
+        return presenceState.footprint() + manager.footprint();
     }
 
     @Override

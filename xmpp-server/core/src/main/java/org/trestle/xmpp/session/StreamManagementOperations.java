@@ -78,4 +78,6 @@ public interface StreamManagementOperations extends StreamManagementCallbacks {
      * resource (XEP-0198 5), unless the session has moved.
      */
     void releaseQueue();
+    /** Returns the estimated memory in bytes, without that of the unacknowledged queue. */
+    long footprint();
 }

@@ -64,7 +64,10 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private boolean resending;
     private boolean awaitsJournalSpace;
 
-    /** The stanzas that the stream has queued before the result of the binding. They are rerouted if the binding fails. */
+    /**
+     * The stanzas that the stream has queued before the result of the binding, which can be the whole queue of a replaced session. No
+     * acknowledgement counts them, so they are rerouted if the session ends before the client has reacted to that result.
+     */
     private @Nullable List<UnacknowledgedQueue.SentStanza> awaitingBinding;
 
     private volatile @Nullable PushHibernatedSessionState sleep;
@@ -144,6 +147,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public void identify(Stanza stanza) {
+        onClientReacted();
         replication.startJournalIfPossible();
         InboundJournal journal = inbound.journal();
         if (journal == null) {
@@ -234,6 +238,23 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         return isAccepted;
     }
 
+    private void onClientReacted() {
+        if (awaitingBinding != null && !lacksBindResult()) {
+            awaitingBinding = null;
+        }
+    }
+
+    @Override
+    public long footprint() {
+        // Until the result of the binding is written, the stream counts these stanzas.
+        long uncounted = awaitingBinding == null || lacksBindResult()
+                ? 0
+                : awaitingBinding.stream()
+                        .mapToLong(sent -> sent.stanza().footprint())
+                        .sum();
+        return uncounted + replication.footprint();
+    }
+
     private boolean lacksBindResult() {
         return session.lifecycle().phase() == SessionLifecycle.Phase.BINDING
                 || session.stream().leftDuringLogin();
@@ -319,6 +340,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         if (!presumed.acknowledge(count)) {
             return tooHigh(count);
         }
+        onClientReacted();
         // A client can acknowledge stanzas that have not been sent yet because they are waiting for replication to the
         // standby node. Send those now. They have just left the unacknowledged queue, so their memory is no longer
         // counted.
@@ -524,9 +546,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
         left.addAll(replication.drainBuffered());
-        if (awaitingBinding != null && lacksBindResult()) {
+        if (awaitingBinding != null && (lacksBindResult() || !session.stream().endedByPeer())) {
             session.stream().takeQueuedStanzas(); // The client may bind again on the same stream.
-            left.addAll(awaitingBinding);
+            left.addAll(0, awaitingBinding);
         }
         if (left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
             replication.stopAfterRerouting(() -> reroute(left));
@@ -546,9 +568,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public void tick() {
-        if (!lacksBindResult()) {
-            awaitingBinding = null;
-        }
         inbound.sendPartialAckIfOverdue();
         presumed.tick(inbound.sequenceNumber());
         makeRoomIfSlowed();

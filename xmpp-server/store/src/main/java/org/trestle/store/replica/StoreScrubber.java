@@ -85,7 +85,7 @@ final class StoreScrubber {
 
     private void enqueue() {
         LatestStoreWritePosition head = worker.received();
-                if (head == null && !executor.isShutdown()) {
+        if (head == null && !executor.isShutdown()) {
             // The node has not applied its log yet. After an outage, that takes until a quorum is back.
             request();
         }

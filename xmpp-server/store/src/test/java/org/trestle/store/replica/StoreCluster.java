@@ -80,7 +80,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
         return log;
     }
 
-        public int logLength() {
+    public int logLength() {
         return entries.size();
     }
 

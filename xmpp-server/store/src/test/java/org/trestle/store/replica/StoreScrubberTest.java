@@ -34,7 +34,7 @@ final class StoreScrubberTest extends StoreFixture {
         cluster.runUntil(() -> failing.value() == 0);
     }
 
-        @Test
+    @Test
     void aNodeThatWaitsForAQuorumAfterItsStartScrubsWhenItHasOne() throws Exception {
         StoreCluster.Member member = cluster.node(1);
         member.stop();
