@@ -100,6 +100,10 @@ final class StoreScrubber {
                     if (failure == null) {
                         scrubs.increment();
                         monitor.succeeded();
+                    } else if (!follows(head.history())) {
+                        // A join, a leave or a takeover has interrupted the scrub, so it starts again on the new log.
+                        request();
+                        return;
                     } else if (worker.health().isComplete() && cluster.serving() && !executor.isShutdown()) {
                         // In the other cases, the alarm for the replica's state or the lost quorum explains the
                         // failure.
@@ -109,6 +113,11 @@ final class StoreScrubber {
                         timers.after(RETRY_INTERVAL, this::request);
                     }
                 });
+    }
+
+    private boolean follows(long history) {
+        LatestStoreWritePosition head = worker.received();
+        return head != null && head.history() == history;
     }
 
     private boolean isReadable() {

@@ -8,8 +8,10 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
 
 final class StoreScrubberTest extends StoreFixture {
@@ -47,6 +49,29 @@ final class StoreScrubberTest extends StoreFixture {
         assertEquals(StoreHealth.State.COMPLETE, state(1));
 
         cluster.advanceAndAwait(Duration.ofMinutes(1), () -> scrubs.count() == 1);
+    }
+
+    @Test
+    void aScrubThatATakeoverInterruptsStartsAgainWithoutAnAlarm() throws Exception {
+        StoreCluster.Member member = cluster.node(0);
+        CompletableFuture<byte[]> digest = new CompletableFuture<>();
+        AtomicBoolean asked = new AtomicBoolean();
+        cluster.node(1).register("store-digest", request -> {
+            asked.set(true);
+            return digest;
+        });
+        cluster.advanceAndAwait(Duration.ofMinutes(1), asked::get);
+
+        LatestStoreWritePosition before = member.feed.worker.received();
+        LatestStoreWritePosition after = before.fork(before.history() + 1);
+        member.feed.forking(before, after);
+        member.feed.headReplaced(after);
+        digest.complete(new byte[0]);
+
+        Counter scrubs = member.registry.counter("store.scrubs");
+        cluster.runUntil(() -> scrubs.count() > 0);
+        Counter failures = member.registry.counter("task.failures", "task", "store-scrub");
+        assertEquals(0, failures.count());
     }
 
     @Test
