@@ -167,11 +167,6 @@ public final class TestCluster implements AutoCloseable {
         return frames.get();
     }
 
-    /** Returns the number of tasks that one event loop has passed to another. */
-    long handOffs() {
-        return loops.handOffs() + busLoops.handOffs();
-    }
-
     /** Returns the bytes that the event loops have allocated. They also apply the log. */
     long allocatedBytes() {
         return loops.allocatedBytes() + busLoops.allocatedBytes();

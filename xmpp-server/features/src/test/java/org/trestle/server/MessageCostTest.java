@@ -16,12 +16,13 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 
 /**
- * Fails when a stanza between resumable sessions costs more log commands, frames between nodes, hand-offs between
- * threads, allocated bytes or bytes in the log than it should. Lower the limits when a change saves work. Each
+ * Fails when a stanza between resumable sessions costs more log commands, frames between nodes, allocated bytes or
+ * bytes in the log than it should. Lower the limits when a change saves work. Each
  * stanza is sent alone, so that nothing is batched and the counts are the worst case on any machine.
  * {@code CommitCostTest} limits the entries and fsyncs per command, {@code PeerTransportNodeBusTest} the acknowledgements per
  * frame, and {@code FrameWriterTest} and {@code OutputBatcherTest} the writes. {@code StoreWriteCostTest}
- * limits the bytes that SQLite writes.
+ * limits the bytes that SQLite writes. The hand-offs between threads depend on the schedule, so {@code LoopScalingTest}
+ * limits them in simulated time.
  */
 final class MessageCostTest extends ReplicatedClusterFixture {
     private static final int STANZAS = 20;
@@ -36,11 +37,11 @@ final class MessageCostTest extends ReplicatedClusterFixture {
      * The limits for one stanza. They hold for the least favorable schedule, in which every acknowledgement needs a task
      * of its own. A favorable one saves up to five hand-offs of about 60 bytes each.
      */
-    private record Cost(int commands, int frames, int handOffs, int allocatedBytes, int logBytes) {}
+    private record Cost(int commands, int frames, int allocatedBytes, int logBytes) {}
 
     @Test
     void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
-        assertCost(new Cost(0, SENDER_FRAMES + 2, 14, 10_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(0, SENDER_FRAMES + 2, 10_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
@@ -49,14 +50,14 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             TestCluster.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
-        assertCost(new Cost(1, SENDER_FRAMES + 1, 10, 38_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(1, SENDER_FRAMES + 1, 38_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 13, 66_000, 400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 66_000, 400),
                 occupants,
                 () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
     }
@@ -68,7 +69,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 18, 108_000, 2_400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 108_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }
@@ -106,14 +107,12 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 enabled(recipient);
             }
         }
-        long[] handOffsByStanza = new long[STANZAS];
         long[] allocatedByStanza = new long[STANZAS];
         long logBytes = 0;
         for (int i = 0; i < STANZAS; i++) {
             cluster.settle();
             int commandsBefore = cluster.log().size();
             long framesBefore = cluster.frames();
-            long handOffsBefore = cluster.handOffs();
             long allocatedBefore = cluster.allocatedBytes();
             long logBytesBefore = cluster.log().bytes();
             send.run();
@@ -125,16 +124,12 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             assertEquals(limit.commands(), cluster.log().size() - commandsBefore, "log commands");
             long sent = cluster.frames() - framesBefore;
             assertTrue(sent > 0 && sent <= limit.frames(), sent + " frames instead of at most " + limit.frames());
-            handOffsByStanza[i] = cluster.handOffs() - handOffsBefore;
             allocatedByStanza[i] = cluster.allocatedBytes() - allocatedBefore;
             logBytes = Math.max(logBytes, cluster.log().bytes() - logBytesBefore);
         }
-        long handOffs = firstQuartile(handOffsByStanza);
         long allocated = firstQuartile(allocatedByStanza);
-        String measured =
-                handOffs + " hand-offs, " + allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
+        String measured = allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
         System.out.println("measured: " + measured);
-        assertTrue(handOffs > 0 && handOffs <= limit.handOffs(), measured);
         assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
         assertTrue(logBytes <= limit.logBytes(), measured);
     }

@@ -25,9 +25,19 @@ class LoopScalingTest {
     private static final double MAX_RATIO = 1.25;
     private static final int STANZAS = 200;
 
-    /** Limits with two loops. Unlike those of {@code MessageCostTest}, they include acknowledgements and the effect of batching. */
-    private static final Map<String, Long> MAX_COUNTS =
-            Map.of("frames for ARCHIVED_MESSAGE", 1120L, "frames for DIRECT_MESSAGE", 1160L);
+    /**
+     * Limits with two loops. Unlike those of {@code MessageCostTest}, they include acknowledgements and the effect of
+     * batching. One more hand-off or frame for every second stanza exceeds them.
+     */
+    private static final Map<String, Long> MAX_COUNTS = Map.of(
+            "frames for ARCHIVED_MESSAGE", 1120L,
+            "frames for DIRECT_MESSAGE", 1160L,
+            "hand-offs for ROOM_MESSAGE", 1400L,
+            "hand-offs for ROOM_PRESENCE", 1800L,
+            "hand-offs for ARCHIVED_MESSAGE", 640L,
+            "hand-offs for DIRECT_MESSAGE", 480L,
+            "hand-offs for BROADCAST_PRESENCE", 1040L,
+            "hand-offs for BRIDGE_REQUEST", 680L);
 
     private static final int ROOM_SIZE = 10;
     private static final Duration INTERVAL = Duration.ofSeconds(1).dividedBy(300);
