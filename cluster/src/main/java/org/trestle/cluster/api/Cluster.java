@@ -46,6 +46,12 @@ public interface Cluster {
      */
     int LEVEL_FENCED_DELIVERY = 9;
 
+    /**
+     * The first feature level (cluster protocol version) at which all members hand over calls in a defined order. The
+     * other frames and row encodings of release 1.4.0 depend on it too.
+     */
+    int LEVEL_ORDERED_HANDOVER = 10;
+
     NodeId self();
 
     Tables tables();

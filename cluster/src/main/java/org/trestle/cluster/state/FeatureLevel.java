@@ -23,7 +23,7 @@ final class FeatureLevel {
     static final int STANDBY = 2;
 
     /** The feature level that this release supports. */
-    static final int CURRENT = Cluster.LEVEL_FENCED_DELIVERY;
+    static final int CURRENT = Cluster.LEVEL_ORDERED_HANDOVER;
 
     private static final int FIRST = 1;
     private static final String PREFIX = "level/";
