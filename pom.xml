@@ -51,12 +51,16 @@
     <atomix.version>3.1.12</atomix.version>
     <acme4j.version>4.0.0</acme4j.version>
     <awssdk.version>2.59.7</awssdk.version>
+    <babbler.version>0.8.2</babbler.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <config.version>1.4.10</config.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.42.0</errorprone.version>
     <guava.version>33.8.0-jre</guava.version>
     <helm.version>0.0.15</helm.version>
+    <jaxb.version>2.3.9</jaxb.version>
+    <libidn.version>1.15</libidn.version>
+    <whack.version>3.1.0</whack.version>
     <keycloak.version>26.4.0</keycloak.version>
     <jackson.version>2.23.1</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>

@@ -82,6 +82,44 @@
       <artifactId>smack-omemo-signal</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- BridgePairsIT runs components that use these libraries. -->
+    <dependency>
+      <groupId>org.igniterealtime.whack</groupId>
+      <artifactId>core</artifactId>
+      <version>${whack.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- The version that Whack names is not on Maven Central. -->
+        <exclusion>
+          <groupId>org.gnu.inet</groupId>
+          <artifactId>libidn</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.gnu.inet</groupId>
+      <artifactId>libidn</artifactId>
+      <version>${libidn.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>rocks.xmpp</groupId>
+      <artifactId>xmpp-core-client</artifactId>
+      <version>${babbler.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>rocks.xmpp</groupId>
+      <artifactId>xmpp-extensions-client</artifactId>
+      <version>${babbler.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.glassfish.jaxb</groupId>
+      <artifactId>jaxb-runtime</artifactId>
+      <version>${jaxb.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.base.time.Timers;
@@ -8,6 +9,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.component.Disconnect;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 
@@ -25,9 +27,23 @@ final class FakeBridgeInstances {
     }
 
     void start() {
-        byte[] measured = new BridgeMeasurement(3, 12L, "192.0.2.1").encode();
+        byte[] measured = new BridgeMeasurement(
+                        3,
+                        12L,
+                        "192.0.2.1",
+                        new Disconnect(Instant.parse("2026-11-21T15:30:00Z"), "the peer sent\nbad-format"))
+                .encode();
         cluster.rpc().register(BridgeMeasurement.SUBJECT, address -> CompletableFuture.completedFuture(measured));
         connect(1, 2);
+        leases.onChanged((address, lease) -> {
+            if (lease.pairing().requestedSwitch() != null) {
+                CompletableFuture.runAsync(
+                        () -> claim(lease.holder().instance().name().equals("media1") ? 2 : 1));
+            } else if (lease.isYielding()) {
+                CompletableFuture.runAsync(
+                        () -> leases.release(DOMAIN, lease.holder().session()));
+            }
+        });
         leases.onEnded((address, session) -> {
             int next = leases.of(DOMAIN).successor().equals("media1") ? 1 : 2;
             CompletableFuture.runAsync(() -> connect(next, 3 - next));
@@ -41,7 +57,7 @@ final class FakeBridgeInstances {
         String connection = claim(active);
         claim(standby);
         cluster.directory().attach(DOMAIN, connection).toCompletableFuture().join();
-        leases.report(DOMAIN, leases.of(DOMAIN).holder().link(), ProgramState.WORKING)
+        leases.report(DOMAIN, leases.of(DOMAIN).holder().link(), ProgramState.WORKING, true)
                 .toCompletableFuture()
                 .join();
     }

@@ -28,7 +28,7 @@ final class SettingsCoverageTest {
             node restart-slot release, node restart-slot take, pki acme renew,
             probe report, probe ticket, settings apply, settings diff, site drain, site undrain, space show, support bundle, turn credentials issue,
             turn credentials retire, turn credentials revoke, turn drain, turn restart, xmpp alarms test, xmpp clock confirm, xmpp clock repair,
-            xmpp callbridge switch, xmpp component convert, xmpp drain, xmpp export, xmpp ldap test, xmpp oidc sync, xmpp oidc test, xmpp restart, xmpp room send,
+            xmpp callbridge retire-standby, xmpp callbridge switch, xmpp component convert, xmpp drain, xmpp export, xmpp ldap test, xmpp oidc sync, xmpp oidc test, xmpp restart, xmpp room send,
             xmpp room show, xmpp spam show, xmpp store rebuild, xmpp store verify, xmpp trace, xmpp upload list, xmpp upload s3 remove,
             call webhook set --new-secret, space set --new-link, xmpp group set --name, xmpp ldap sync --adopt, xmpp ldap sync --delete-data,
             xmpp ldap sync --keep-data, xmpp ldap sync --suspend-missing, xmpp room affiliate --reason, xmpp room set --persistent,

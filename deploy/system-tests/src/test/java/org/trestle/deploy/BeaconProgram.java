@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A small component in each of three libraries. It answers pings, and connects again a second after its stream has ended. While it
+ * A small component in each of six libraries, with their defaults. When its stream has ended, it connects again or exits. While it
  * is online, it sends a user five headlines per second, with its machine's number and the time at which it came online. Its arguments
  * are the connector's port, its domain, the user and that number, and its secret is in the variable SECRET.
  */
 enum BeaconProgram {
     SLIXMPP,
     XMPPJS,
-    GLOOX;
+    GLOOX,
+    WHACK,
+    BABBLER,
+    XMPP4R;
 
     private static final Path SOURCES = Path.of("system-tests/src/test").toAbsolutePath();
 
@@ -28,10 +31,15 @@ enum BeaconProgram {
         return bridge() + "." + TestCluster.DOMAIN;
     }
 
+    /** Returns whether the program answers pings, without which a connector does not notice that it hangs. */
+    boolean answersPings() {
+        return this != XMPP4R;
+    }
+
     /** Skips the test if a library is missing, and compiles the C++ program into this directory. */
     static void prepare(Path directory) throws IOException, InterruptedException {
         Programs.needPythonModule("slixmpp");
-        Programs.need("node", "g++");
+        Programs.need("node", "g++", "ruby");
         assumeTrue(Files.isDirectory(Path.of("/usr/include/gloox")), "skipped: libgloox-dev is not installed");
         assumeTrue(
                 Files.isDirectory(SOURCES.resolve("javascript/node_modules/@xmpp/component")),
@@ -51,6 +59,20 @@ enum BeaconProgram {
             case XMPPJS ->
                 List.of("node", SOURCES.resolve("javascript/beacon.mjs").toString());
             case GLOOX -> List.of(directory.resolve("beacon").toString());
+            case WHACK -> java(WhackBeacon.class);
+            case BABBLER -> java(BabblerBeacon.class);
+            case XMPP4R -> List.of("ruby", SOURCES.resolve("ruby/beacon.rb").toString());
         };
+    }
+
+    private static List<String> java(Class<?> main) {
+        return List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx96m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName());
     }
 }

@@ -83,7 +83,6 @@ final class BridgeInstancesIT {
     private ConnectorProcess startConnector(String name) throws IOException {
         ConnectorProcess connector =
                 closing.add(new ConnectorProcess(cluster.node(1), name, BRIDGES.toArray(String[]::new)));
-        connector.configure("give-up-after = 10 m"); // The component never connects again, as a standby otherwise must.
         connector.start();
         return connector;
     }
@@ -128,7 +127,7 @@ final class BridgeInstancesIT {
         awaitWithin(TAKEOVER, "the standby focus logs in", takenOver::isDone);
         assertAnswered(standby, "");
         first.signal("CONT");
-        await("the former focus is told", () -> active.failures().toString().contains("reset"));
+        await("the former focus is told", () -> active.failures().toString().contains("connection-timeout"));
     }
 
     @Test
@@ -177,7 +176,7 @@ final class BridgeInstancesIT {
                 () -> !standby.program.events().isEmpty());
         active.program.send("<message from='" + active.domain + "' to='" + USER + "/alice' id='fenced'/>");
         first.signal("CONT");
-        active.program.await("closed reset");
+        active.program.await("closed connection-timeout");
         Bridge returned = new Bridge(first, "doubled").awaitListed();
         standby.announce().assertReceives();
         assertTrue(standby.received.contains(waiting));
@@ -186,7 +185,7 @@ final class BridgeInstancesIT {
                 standby.presenceAtUser());
 
         cluster.node(2).command("xmpp", "callbridge", "switch", "doubled");
-        standby.program.await("closed reset");
+        standby.program.await("closed connection-timeout");
         returned.assertReceives();
 
         Bridge last = new Bridge(second, "doubled").awaitListed();
@@ -241,7 +240,7 @@ final class BridgeInstancesIT {
                         .find());
         await("the user sees the bridge leave", () -> bridge.presenceAtUser().contains(Presence.Type.unavailable));
         first.signal("CONT");
-        bridge.program.await("closed reset");
+        bridge.program.await("closed connection-timeout");
     }
 
     private SmackService focus(ConnectorProcess connector) throws Exception {

@@ -37,7 +37,7 @@ import org.jxmpp.jid.impl.JidCreate;
 
 /**
  * Runs a pair of each {@link BeaconProgram} through the same faults, with the default timeouts. Each instance shares its machine with a
- * connector and a node. The seed chooses the machines, and the order and timing of the faults. A user pings all three bridges: every
+ * connector and a node. The seed chooses the machines, and the order and timing of the faults. A user pings all bridges: every
  * request must get an answer or an error, and no instance may be heard after its successor. The property
  * {@code trestle.faults} selects faults by a regular expression.
  */
@@ -134,9 +134,19 @@ final class BridgePairsIT {
         switch (event) {
             case HANG -> {
                 victim.signal("STOP");
+                // The operator has to replace a program that ignores pings.
+                PROGRAMS.stream()
+                        .filter(each -> !each.answersPings())
+                        .forEach(each ->
+                                assertSwitch(each, "is now the active instance").join());
                 long millis = awaitTakeover();
                 assertTrue(millis <= HANG_TAKEOVER.toMillis(), "the takeover took " + millis + " ms");
-                await("alarms name the programs", () -> alarmedPrograms() == PROGRAMS.size());
+                await(
+                        "alarms name the programs",
+                        () -> alarmedPrograms()
+                                == PROGRAMS.stream()
+                                        .filter(BeaconProgram::answersPings)
+                                        .count());
                 victim.signal("CONT");
                 await("the alarms end", () -> alarmedPrograms() == 0);
             }
@@ -178,32 +188,30 @@ final class BridgePairsIT {
                 awaitTakeover();
             }
             case SWITCH_TO_HUNG_STANDBY -> {
-                // New programs are not between two connections when they stop.
-                standby.killPrograms();
-                await("the standbys are gone", () -> standbys() == 0);
-                standby.startPrograms();
-                awaitRecovery();
-                Fault.pause(2000);
                 standby.signal("STOP");
                 switchAll("the switch has failed");
                 awaitAnswers();
                 standby.signal("CONT");
             }
         }
-        if (event == Event.NODE_CRASH || event == Event.BOTH_OFFLINE) {
+        if (event == Event.NODE_CRASH || event == Event.BOTH_OFFLINE || event == Event.SWITCH_TO_HUNG_STANDBY) {
             awaitRecovery();
             assertEquals(before, lastHeard, stage + " has ended a healthy instance's session");
         }
     }
 
     private void switchAll(String expected) {
-        List<CompletableFuture<String>> answers = PROGRAMS.stream()
-                .map(each -> CompletableFuture.supplyAsync(
-                        () -> String.valueOf(active.node.tryCommand(
-                                "xmpp", "callbridge", "switch", each.bridge(), "--to", standby.connector.instance())),
-                        task -> new Thread(task).start()))
-                .toList();
-        answers.forEach(answer -> assertTrue(answer.join().contains(expected), answer::join));
+        PROGRAMS.stream().map(each -> assertSwitch(each, expected)).toList().forEach(CompletableFuture::join);
+    }
+
+    private CompletableFuture<?> assertSwitch(BeaconProgram program, String expected) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    String answer =
+                            String.valueOf(active.node.tryCommand("xmpp", "callbridge", "switch", program.bridge()));
+                    assertTrue(answer.contains(expected), answer);
+                },
+                task -> new Thread(task).start());
     }
 
     private long alarmedPrograms() {
@@ -260,7 +268,8 @@ final class BridgePairsIT {
         long number = requests.incrementAndGet();
         unanswered.add(number);
         try {
-            Ping ping = new Ping(JidCreate.from(program.domain()));
+            // The program of xmpp4r answers only requests for this address.
+            Ping ping = new Ping(JidCreate.from("service@" + program.domain()));
             ping.setStanzaId(Long.toString(number));
             user.connection().sendStanza(ping);
         } catch (SmackException | InterruptedException | IOException failure) {
@@ -269,7 +278,8 @@ final class BridgePairsIT {
     }
 
     private void record(Stanza stanza) {
-        String from = String.valueOf(stanza.getFrom());
+        String from =
+                stanza.getFrom() == null ? "" : stanza.getFrom().getDomain().toString();
         if (stanza instanceof Message message && message.getType() == Message.Type.headline) {
             String[] words = message.getBody().split(" ", 2);
             Term term = new Term(Integer.parseInt(words[0]), Long.parseLong(words[1]));
@@ -295,7 +305,7 @@ final class BridgePairsIT {
         final int number;
         final NodeProcess node;
         final ConnectorProcess connector;
-        private final List<Process> programs = new ArrayList<>();
+        private final List<SupervisedProcess> programs = new ArrayList<>();
 
         Machine(int number) throws IOException {
             this.number = number;
@@ -320,9 +330,11 @@ final class BridgePairsIT {
                         program.domain(),
                         USER + "/alice",
                         Integer.toString(number)));
-                ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+                ProcessBuilder builder = new ProcessBuilder(command)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .redirectError(ProcessBuilder.Redirect.INHERIT);
                 builder.environment().put("SECRET", secrets.get(program));
-                programs.add(builder.start());
+                programs.add(new SupervisedProcess(builder));
             }
         }
 
@@ -334,13 +346,13 @@ final class BridgePairsIT {
         }
 
         void signal(String name) throws IOException, InterruptedException {
-            for (Process program : programs) {
-                Shell.run("kill", "-" + name, Long.toString(program.pid()));
+            for (SupervisedProcess program : programs) {
+                program.signal(name);
             }
         }
 
         void killPrograms() {
-            programs.forEach(program -> program.destroyForcibly().onExit().join());
+            programs.forEach(SupervisedProcess::close);
             programs.clear();
         }
 

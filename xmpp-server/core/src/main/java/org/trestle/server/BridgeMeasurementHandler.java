@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
@@ -13,6 +14,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.component.Disconnect;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.route.component.ComponentDelivery;
@@ -25,6 +27,7 @@ record BridgeMeasurementHandler(
         Endpoints endpoints,
         ComponentDelivery queues,
         ComponentIqRequester requests,
+        Function<String, @Nullable Disconnect> lastDisconnects,
         Timers timers) {
     CompletionStage<byte[]> answer(byte[] request) {
         Jid address = Jid.of(new String(request, UTF_8));
@@ -32,7 +35,8 @@ record BridgeMeasurementHandler(
         CompletionStage<BridgeMeasurement> pinged =
                 receiver == null ? CompletableFuture.completedFuture(BridgeMeasurement.NONE) : ping(receiver);
         return pinged.thenCompose(measured -> backlog(address, receiver)
-                .thenApply(stanzas -> measured.plus(new BridgeMeasurement(stanzas, null, null))
+                .thenApply(stanzas -> measured.plus(
+                                new BridgeMeasurement(stanzas, null, null, lastDisconnects.apply(address.toString())))
                         .encode()));
     }
 
@@ -58,7 +62,8 @@ record BridgeMeasurementHandler(
                         failed == null && receiver.isOpen()
                                 ? TimeUnit.NANOSECONDS.toMillis(timers.nanos() - start)
                                 : null,
-                        host));
+                        host,
+                        null));
     }
 
     private CompletionStage<Long> backlog(Jid address, @Nullable Endpoint receiver) {

@@ -225,11 +225,6 @@ final class RoutingAndSessionWiring {
         requests = new ComponentIqRequester(router, timers);
         features.iqResponses(
                 ComponentIqRequester.PREFIX, AccessRule.REGISTERED.costing(RequestCost.MEMORY), requests::onResponse);
-        cluster.rpc()
-                .register(
-                        BridgeMeasurement.SUBJECT,
-                        new BridgeMeasurementHandler(directory, endpoints, router.componentDelivery(), requests, timers)
-                                ::answer);
         context = new EndpointContext(
                 cluster::self,
                 router,
@@ -287,6 +282,16 @@ final class RoutingAndSessionWiring {
                 leases,
                 finalInput,
                 features.privileges()::connected);
+        cluster.rpc()
+                .register(
+                        BridgeMeasurement.SUBJECT,
+                        new BridgeMeasurementHandler(
+                                directory,
+                                endpoints,
+                                router.componentDelivery(),
+                                requests,
+                                components::lastDisconnect,
+                                timers)::answer);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
         serving = cluster.onServing(this::onServingChanged);

@@ -171,13 +171,13 @@ final class BridgeHandoverTest {
         ConnectorLeases leases = new ConnectorLeases(cluster.node(0), cluster.timers);
         admit(bob);
         takeOver("second");
-        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.STARTING));
+        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.STARTING, null));
         bob.message(Message.Type.GROUPCHAT, "call@" + BRIDGE, "hello");
         pass(8);
         List<Stanza> first = atBridge();
         assertEquals(List.of("alice available", "server set", "server set"), sorted(first));
         bridge.send(admissionIn(first).result());
-        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.WORKING));
+        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.WORKING, null));
         pass(1);
         assertEquals(List.of("bob available"), sorted(atBridge()));
     }

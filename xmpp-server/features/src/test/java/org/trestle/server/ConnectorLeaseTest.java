@@ -1,18 +1,27 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.connector.MissingStandbyAlarms;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.lease.Pairing;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
@@ -25,6 +34,8 @@ final class ConnectorLeaseTest {
 
     private final TestCluster cluster = new TestCluster(2).withReplication();
     private final TestCluster.Node node = cluster.node(0);
+
+    private final ConnectorLeases leases = new ConnectorLeases(node, cluster.timers);
 
     ConnectorLeaseTest() throws Exception {}
 
@@ -79,16 +90,68 @@ final class ConnectorLeaseTest {
         assertRefused(StreamError.Condition.CONFLICT, instance("restored", true));
     }
 
-    /** The command "switch" would take a difference for the failure of the successor. */
+    private boolean isInvited(String name, Readiness readiness) throws Exception {
+        Peer peer = releasedConnector(name);
+        peer.leaseRequest = new LeaseRequest(name, name, false, false, readiness);
+        return assertInstanceOf(ComponentHandshakeResult.Standby.class, peer.handshake(node, SECRET))
+                .answer()
+                .isInvited();
+    }
+
     @Test
-    void theResultOfASwitchHasTheStoredHistory() throws Exception {
+    void aSwitchWaitsForAResponsiveStandbyUntilItsDeadline() throws Exception {
+        instance("active", false).attach(node, SECRET);
+        assertFalse(isInvited("standby", Readiness.RESPONSIVE));
+        TestCluster.await(
+                leases.switchTo(BRIDGE, "standby", cluster.timers.now().plusSeconds(1)));
+        assertTrue(isInvited("standby", Readiness.CONNECTED));
+        assertFalse(isInvited("other", Readiness.RESPONSIVE));
+        cluster.timers.advance(Duration.ofSeconds(1));
+        assertFalse(isInvited("standby", Readiness.RESPONSIVE));
+        assertEquals(List.of(), leases.of(BRIDGE).history());
+        assertFalse(leases.of(BRIDGE).isYielding());
+    }
+
+    @Test
+    void aVacantLeaseIsNotGivenToAProgramThatOnlyWaits() throws Exception {
+        assertTrue(isInvited("standby", Readiness.WAITING));
+        assertNull(leases.of(BRIDGE).holder());
+        instance("restarted", false).attach(node, SECRET);
+    }
+
+    @Test
+    void duringAnUpgradeASwitchStoresNothingThatOlderMembersWouldMisread() throws Exception {
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_FENCED_DELIVERY);
         instance("active", false).attach(node, SECRET);
         assertWaits(instance("standby", false));
-        cluster.timers.advance(Duration.ofNanos(1));
-        ConnectorLeases leases = new ConnectorLeases(node, cluster.timers);
-        assertEquals(
-                TestCluster.await(leases.switchTo(BRIDGE, "standby")).history(),
-                leases.of(BRIDGE).history());
+        Lease lease = TestCluster.await(leases.switchTo(BRIDGE, "", cluster.timers.now()));
+        assertNull(lease.holder());
+        assertEquals("standby", lease.successor());
+        assertEquals(new Pairing(false, null, null), lease.pairing());
+    }
+
+    @Test
+    void aLostStandbyRaisesAnAlarmUntilItIsRetired() throws Exception {
+        MissingStandbyAlarms alarms = new MissingStandbyAlarms(leases, cluster.timers);
+        Peer active = instance("active", false);
+        active.attach(node, SECRET);
+        pass(60, active);
+        assertEquals(List.of(), alarms.now());
+        assertWaits(instance("standby", false));
+        pass(30, active);
+        assertEquals(List.of(), alarms.now());
+        pass(20, active);
+        assertEquals(BRIDGE, alarms.now().get(0).about());
+        TestCluster.await(leases.retireStandby(BRIDGE));
+        assertEquals(List.of(), alarms.now());
+    }
+
+    private void pass(int seconds, Peer alive) throws Exception {
+        for (int second = 0; second < seconds; second++) {
+            alive.space();
+            cluster.timers.advance(Duration.ofSeconds(1));
+            cluster.settle();
+        }
     }
 
     @Test
@@ -106,7 +169,7 @@ final class ConnectorLeaseTest {
         instance("active", false).attach(node, SECRET);
         assertWaits(instance("standby", false));
         CompletableFuture<String> ended = new CompletableFuture<>();
-        new ConnectorLeases(node, cluster.timers).onEnded((address, session) -> ended.complete(address));
+        leases.onEnded((address, session) -> ended.complete(address));
         TestCluster.await(node.callBridges.del("cb1"));
         cluster.timers.advance(Duration.ofMillis(1));
         assertEquals(BRIDGE, TestCluster.await(ended));

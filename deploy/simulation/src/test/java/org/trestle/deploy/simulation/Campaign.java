@@ -22,7 +22,9 @@ public final class Campaign {
     /** Matches the names of the themes whose seeds run. The other seeds are skipped. */
     private static final String THEMES = System.getProperty("trestle.themes", ".*");
 
-    private static final boolean INSTANCES = Boolean.getBoolean("trestle.instances");
+    private static final Class<? extends Simulator> RUNNER = Boolean.getBoolean("trestle.instances")
+            ? InstanceScenario.Runner.class
+            : Boolean.getBoolean("trestle.standbys") ? StandbyScenario.Runner.class : Scenario.Runner.class;
 
     /** A campaign with this many seeds of all themes must reach every mechanism. */
     static final int MIN_SEEDS_FOR_MECHANISMS = 500;
@@ -41,7 +43,7 @@ public final class Campaign {
                 ? List.of()
                 : Arrays.stream(defect.split(",", -1)).map(Defect::valueOf).toList();
         ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
-        Simulator simulator = Simulator.load(INSTANCES ? InstanceScenario.Runner.class : Scenario.Runner.class);
+        Simulator simulator = Simulator.load(RUNNER);
         if (isTrace) {
             for (String seed : arguments[1].split(",", -1)) {
                 System.out.println(simulator.run(Long.parseLong(seed), defect, System.out::println));
@@ -56,7 +58,7 @@ public final class Campaign {
         }
         CampaignTotals totals = run(simulator, first, count);
         boolean lacksMechanisms = false;
-        if (!INSTANCES) {
+        if (RUNNER == Scenario.Runner.class) {
             totals.printMechanisms();
             lacksMechanisms = count >= MIN_SEEDS_FOR_MECHANISMS
                     && THEMES.equals(".*")

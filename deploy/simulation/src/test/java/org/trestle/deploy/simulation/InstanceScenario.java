@@ -263,8 +263,9 @@ final class InstanceScenario {
     private void switchTo(ConnectorHost host) {
         SimNode node = world.any(cluster.nodes());
         SimLoop worker = node.host().worker();
-        worker.execute(() ->
-                new ConnectorLeases(node.member(), new SystemTimers(worker)).switchTo(workload.address(), host.name()));
+        SystemTimers timers = new SystemTimers(worker);
+        worker.execute(() -> new ConnectorLeases(node.member(), timers)
+                .switchTo(workload.address(), host.name(), timers.now().plusSeconds(10)));
     }
 
     private void awaitTakeover(ConnectorHost standby, int millis, int seenPresence) {

@@ -68,7 +68,14 @@ class SimulationCampaignTest {
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
-            names = {"NO_REBIND_GUARD", "NO_LEASE", "NO_LEASE_FENCE", "NO_LEASE_ERRORS"})
+            names = {
+                "NO_REBIND_GUARD",
+                "NO_LEASE",
+                "NO_LEASE_FENCE",
+                "NO_LEASE_ERRORS",
+                "STANDBY_NOT_CHECKED",
+                "UNREAD_MESSAGES_NOT_RETURNED"
+            })
     void anInjectedDefectIsFound(Defect defect) {
         boolean isFound = LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed -> Theme.of(seed) == themeOf(defect))

@@ -39,6 +39,7 @@ public record ConnectorConfig(
         boolean startTls,
         NodeConfig.Tls tls,
         Duration giveUpAfter,
+        ProgramOptions program,
         @Nullable Path data,
         String site) {
     private static final String PREFIX = "trestle.connector.";
@@ -50,7 +51,7 @@ public record ConnectorConfig(
         if (clientPort == componentPort) {
             throw options.invalid(PREFIX + "client-port", "another port than component-port");
         }
-        return new ConnectorConfig(
+        ConnectorConfig config = new ConnectorConfig(
                 NodeOptionsReader.read(
                         options,
                         PREFIX,
@@ -64,8 +65,14 @@ public record ConnectorConfig(
                 options.flag(PREFIX + "starttls"),
                 options.keyAndCertificate(PREFIX + "tls."),
                 options.duration(PREFIX + "give-up-after", Duration.ofSeconds(10), Duration.ofHours(1)),
+                ProgramOptions.read(options),
                 options.pathOrNull(PREFIX + "data"),
                 options.site());
+        if (config.program.controlled().stream().anyMatch(each -> config.secretOf(each) == null)) {
+            throw options.invalid(
+                    ProgramOptions.CONTROLLED, "the addresses of components that " + PREFIX + "secrets names");
+        }
+        return config;
     }
 
     private static List<InetAddress> listen(Options options) throws ConfigurationException {

@@ -20,8 +20,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -48,10 +46,11 @@ import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NettyNodeDialer;
 import org.trestle.bridge.link.NodeListFile;
+import org.trestle.bridge.link.ProgramPolicy;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SniKeyManager;
 import org.trestle.protocol.connector.LeaseRequest;
-import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.PkiException;
@@ -84,8 +83,8 @@ public final class ConnectorService implements AutoCloseable {
     private final NettyNodeDialer dialer;
     private final ListeningSockets sockets;
     private final Set<LocalStream> streams = new HashSet<>();
-    private final Map<DomainJid, LocalComponentStream> components = new HashMap<>();
-    private final Set<String> silentAccounts = Collections.newSetFromMap(BoundedMap.lru(MAX_STREAMS));
+    private final LocalComponents components;
+    private final Map<String, ProgramPolicy> accountPolicies = BoundedMap.lru(MAX_STREAMS);
     private final ChannelHandler componentPort = initializer(this::newComponentStream);
     private final ChannelHandler clientPort = initializer(this::newClientStream);
     private final ChannelHandler monitoringPort = new PlainHttpEndpoint(url -> status().respond(url.path()));
@@ -104,6 +103,7 @@ public final class ConnectorService implements AutoCloseable {
         loop = group.next();
         dialer = new NettyNodeDialer(loop, blocking, nodes);
         sockets = new ListeningSockets(loop);
+        components = new LocalComponents(() -> this.config, this::environment, new LinuxHost(instance));
     }
 
     /** Returns the host's name, with a suffix that tells several connectors on equally named hosts apart. */
@@ -138,6 +138,7 @@ public final class ConnectorService implements AutoCloseable {
         synchronized (lock) {
             try {
                 log.info("READY connector: {}; this instance is {}", listen(config), instance);
+                loop.execute(() -> components.configure(config));
             } catch (ConfigurationException unavailable) {
                 close();
                 throw unavailable;
@@ -165,13 +166,7 @@ public final class ConnectorService implements AutoCloseable {
                 if (!next.nodes().equals(previous.nodes())) {
                     nodes.replaceWith(nextNodes);
                 }
-                Map.copyOf(components).forEach((domain, stream) -> {
-                    if (!Objects.equals(next.secretOf(domain), previous.secretOf(domain))) {
-                        stream.end(
-                                "not-authorized",
-                                "the connector's configuration no longer has this secret of " + domain);
-                    }
-                });
+                components.configure(previous);
             };
             loop.submit(apply).syncUninterruptibly();
             log.info("reloaded the configuration: {}", addresses);
@@ -186,8 +181,10 @@ public final class ConnectorService implements AutoCloseable {
 
     private ConnectorStatus status() {
         return new ConnectorStatus(
-                streams.stream()
-                        .flatMap(stream -> Stream.ofNullable(stream.status()))
+                Stream.concat(
+                                streams.stream().flatMap(stream -> Stream.ofNullable(stream.status())),
+                                components.launcherLinks().stream()
+                                        .map(link -> new ConnectorStatus.Stream(link, ProgramState.UNKNOWN)))
                         .toList(),
                 restartPending,
                 reloadFailed);
@@ -226,11 +223,16 @@ public final class ConnectorService implements AutoCloseable {
     }
 
     private LocalStream newComponentStream() {
-        return new LocalComponentStream(() -> config, environment(), components);
+        return new LocalComponentStream(components);
     }
 
     private LocalStream newClientStream() {
-        return new LocalClientStream(environment(), tls, config.componentPort(), silentAccounts);
+        return new LocalClientStream(environment(), tls, config.componentPort(), this::policyOf);
+    }
+
+    private ProgramPolicy policyOf(String account) {
+        return accountPolicies.computeIfAbsent(
+                account, first -> new ProgramPolicy(() -> config.program().timeouts()));
     }
 
     private ChannelHandler initializer(Supplier<LocalStream> factory) {
@@ -273,11 +275,11 @@ public final class ConnectorService implements AutoCloseable {
                 CompletableFuture.allOf(open.stream()
                                 .map(stream -> stream.finished().toCompletableFuture())
                                 .toArray(CompletableFuture<?>[]::new))
-                        .thenRun(() -> finished.setSuccess(true));
+                        .runAfterBoth(components.stopLaunchers(), () -> finished.setSuccess(true));
             });
             if (!finished.awaitUninterruptibly(STOP_TIMEOUT.toMillis())) {
                 log.warn(
-                        "no node has acknowledged the last stanzas within {} s; they may be lost",
+                        "within {} s, no node has acknowledged the last stanzas, which may be lost, or a demote command has not ended",
                         STOP_TIMEOUT.toSeconds());
             }
             group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(STOP_TIMEOUT.toMillis());

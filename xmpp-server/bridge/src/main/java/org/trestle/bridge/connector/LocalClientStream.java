@@ -3,10 +3,9 @@ package org.trestle.bridge.connector;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.handler.ssl.SslHandler;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.Objects;
-import java.util.Set;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.bridge.link.ClientLink;
 import org.trestle.bridge.link.FailoverLink;
-import org.trestle.bridge.link.ProgramMonitor;
+import org.trestle.bridge.link.ProgramPolicy;
+import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -47,7 +47,7 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
 
     private final FailoverLink.Environment environment;
     private final int componentPort;
-    private final Set<String> silentAccounts;
+    private final Function<String, ProgramPolicy> policies;
 
     /** The context for STARTTLS; null if that is not offered, or has been negotiated. */
     private @Nullable SSLContext tls;
@@ -60,17 +60,17 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
     private boolean managed;
     private int handled;
 
-    /** @param silentAccounts the accounts whose programs have failed a proof, so that their next login has to serve as one */
+    /** @param policies returns the policy for an account */
     LocalClientStream(
             FailoverLink.Environment environment,
             @Nullable SSLContext tls,
             int componentPort,
-            Set<String> silentAccounts) {
+            Function<String, ProgramPolicy> policies) {
         super(Namespaces.CLIENT);
         this.environment = environment;
         this.tls = tls;
         this.componentPort = componentPort;
-        this.silentAccounts = silentAccounts;
+        this.policies = policies;
     }
 
     @Override
@@ -162,6 +162,7 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
         Jid address = Jid.parse(fields[1].contains("@") ? fields[1] : fields[1] + "@" + server);
         account = address == null ? "an account of " + server : address.toString();
         link = new ClientLink(environment, server, account, response, this);
+        suspend();
         start(link);
     }
 
@@ -185,9 +186,11 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
         received(answer);
         if (!answer.isError()) {
             phase = Phase.BOUND;
-            boolean needsProof = !silentAccounts.remove(account)
-                    && Objects.requireNonNull(link).wasStandby();
-            startMonitor(boundAddress(answer), needsProof ? ProgramMonitor.Proof.STANZA : ProgramMonitor.Proof.NONE);
+            ProgramPolicy policy = policies.apply(account);
+            // A client must answer every request (RFC 6120 8.2.3). If this one does not, it is replaced only once for
+            // that.
+            policy.expectPingAnswers(Objects.requireNonNull(link).wasStandby() && !policy.hasFailedStart());
+            startMonitor(boundAddress(answer), policy);
         }
         proceed();
     }
@@ -197,10 +200,10 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
         return Jid.of(Objects.requireNonNull(bind.child("jid", Namespaces.BIND)).text());
     }
 
+    /** A standby's program must log in again every few seconds, which shows that it works. */
     @Override
-    void onFailedProof() {
-        silentAccounts.add(account);
-        endKeepingLink(Duration.ZERO);
+    public Readiness readiness() {
+        return Readiness.RESPONSIVE;
     }
 
     private void streamManagement(String element) {

@@ -5,46 +5,95 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.time.Backoff;
 import org.trestle.bridge.link.ComponentLink;
-import org.trestle.bridge.link.FailoverLink;
-import org.trestle.bridge.link.ProgramMonitor;
+import org.trestle.bridge.link.ProgramPolicy;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.Readiness;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaReader;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.protocol.xml.StartTag;
 import org.trestle.protocol.xml.Token;
 
-/** The stream of a local component (XEP-0114). Its handshake succeeds when the connector and a node have accepted the secret. */
+/**
+ * The stream of a local component (XEP-0114). Its handshake succeeds when the connector and a node have accepted the secret.
+ *
+ * <p>A standby's handshake stays unanswered for as long as another instance is active. When the cluster invites this instance, the
+ * stream answers the handshake and pings the program, but keeps its stanzas. The link asks for the lease only when the program has
+ * reacted, so a program that has hung, has abandoned its handshake or is still starting displaces nobody.
+ *
+ * <p>A program that keeps timing out on its handshake is answered without an invitation, and stays a standby while it sends only presence.
+ */
 final class LocalComponentStream extends LocalStream {
-    /** After this time, a program may have abandoned its handshake without closing the connection. xmpp.js waits 2 s. */
-    private static final Duration PROMPT_ANSWER_TIME = Duration.ofMillis(1500);
+    /** A program may drop the pings that arrive while it starts. One that keeps them must not find many. */
+    private static final Backoff PING_INTERVAL = new Backoff(Duration.ofSeconds(2), Duration.ofMinutes(1));
 
-    /** How long such a program has to connect again before another instance may take its lease. */
-    private static final Duration RECONNECT_TIME = Duration.ofSeconds(5);
+    /** The time after a ping in which the socket's queue is not examined, because the ping may not have been flushed. */
+    private static final Duration READ_TIME = Duration.ofMillis(50);
 
-    private final Supplier<ConnectorConfig> config;
-    private final FailoverLink.Environment environment;
-    private final Map<DomainJid, LocalComponentStream> byDomain;
+    private static final Duration EXAMINATION_INTERVAL = Duration.ofSeconds(1);
+
+    /** An invitation ends when no node has repeated it for this long. The nodes apply the log at different times. */
+    static final Duration INVITATION_TIME = Duration.ofSeconds(2);
+
+    /** The size of the presence that is kept for a standby until its promotion. */
+    private static final int MAX_STANDBY_BYTES = 256 << 10;
+
+    private enum Phase {
+        OPENING,
+        /**
+         * A header with a version comes from a library that negotiates like a client, with a timeout for each step. Such a library may
+         * abandon its handshake and still answer pings. It resumes after a late header, so its standby waits there instead.
+         */
+        HEADER_WITHHELD,
+        AUTHENTICATED,
+        ANSWERED
+    }
+
+    /** One invitation of the cluster. */
+    private static final class Invitation {
+        final long sinceNanos;
+        long repeatedNanos;
+        long pingNanos;
+        long examinedNanos;
+        int pings;
+        boolean isExaminingSocket;
+        boolean hasReacted;
+
+        Invitation(long nanos) {
+            sinceNanos = nanos;
+            examinedNanos = nanos;
+        }
+    }
+
+    private final LocalComponents components;
     private StanzaReader reader = StanzaReader.ofComponent(null);
-    private @Nullable DomainJid domain;
+    private Phase phase = Phase.OPENING;
+    private String namespace = Namespaces.COMPONENT;
     private String streamId = "";
-    private boolean accepted;
+    private @Nullable DomainJid domain;
+    private @Nullable ComponentLink link;
+    private @Nullable Invitation invitation;
+
+    /** Whether the program has not had to wait for another instance since its handshake. */
+    private boolean isFresh;
+
+    private boolean hasLease;
     private long headerNanos;
 
-    /** @param byDomain the authenticated streams of all components */
-    LocalComponentStream(
-            Supplier<ConnectorConfig> config,
-            FailoverLink.Environment environment,
-            Map<DomainJid, LocalComponentStream> byDomain) {
+    /** Whether the link has a message or a request that the program has sent without the lease. These must not arrive much later. */
+    private boolean hasUrgentStanza;
+
+    LocalComponentStream(LocalComponents components) {
         super(Namespaces.COMPONENT);
-        this.config = config;
-        this.environment = environment;
-        this.byDomain = byDomain;
+        this.components = components;
     }
 
     @Override
@@ -53,27 +102,48 @@ final class LocalComponentStream extends LocalStream {
     }
 
     @Override
+    boolean hasTriedLogin() {
+        return phase == Phase.AUTHENTICATED || phase == Phase.ANSWERED;
+    }
+
+    /** Returns whether this instance is active, or has been invited to become so. */
+    boolean isWanted() {
+        return hasLease || (invitation != null && !hasElapsed(INVITATION_TIME, invitation.repeatedNanos));
+    }
+
+    @Override
     void onHeader(StartTag tag, DomainJid to) {
         // Like a node, accept a component that uses the client namespace. A client's header has a version.
-        boolean asClient = tag.defaultNamespace().equals(Namespaces.CLIENT) && tag.attribute("version") == null;
+        boolean hasVersion = tag.attribute("version") != null;
+        boolean asClient = tag.defaultNamespace().equals(Namespaces.CLIENT) && !hasVersion;
         if (!asClient && !tag.defaultNamespace().equals(Namespaces.COMPONENT)) {
             end(
                     "invalid-namespace",
                     "this port is for components; clients use port "
-                            + config.get().clientPort());
+                            + components.config().clientPort());
             return;
         }
         domain = to;
-        headerNanos = environment.timers().nanos();
+        headerNanos = components.nanos();
+        namespace = tag.defaultNamespace();
         reader = StanzaReader.ofComponent(tag.lang());
-        streamId = sendHeader(tag.defaultNamespace(), to, false);
+        String secret = components.config().secretOf(to);
+        if (hasVersion && secret != null && components.streamOf(to) == null) {
+            phase = Phase.HEADER_WITHHELD;
+            startLink(to, secret);
+            withholdStanzas(true);
+        } else {
+            streamId = sendHeader(namespace, to, false);
+        }
     }
 
     @Override
     void onElement(Token.Child child) {
-        if (accepted) {
+        if (hasTriedLogin()) {
             forward(reader, child);
-        } else if (domain != null && child.tag().name().equals("handshake")) {
+        } else if (domain != null
+                && phase == Phase.OPENING
+                && child.tag().name().equals("handshake")) {
             authenticate(domain, child.element().text().strip().toLowerCase(Locale.ROOT));
         } else {
             end("not-authorized", "send the handshake first");
@@ -81,7 +151,7 @@ final class LocalComponentStream extends LocalStream {
     }
 
     private void authenticate(DomainJid component, String digest) {
-        String secret = config.get().secretOf(component);
+        String secret = components.config().secretOf(component);
         if (secret == null) {
             end(
                     "host-unknown",
@@ -94,36 +164,183 @@ final class LocalComponentStream extends LocalStream {
                     "not-authorized",
                     "the secret of " + component + " differs from the one in the connector's configuration");
         } else {
-            LocalComponentStream previous = byDomain.put(component, this);
-            finished().thenRun(() -> byDomain.remove(component, this));
-            if (previous != null && adoptLinkOf(previous)) {
-                connected();
-                return;
+            phase = Phase.AUTHENTICATED;
+            isFresh = true;
+            raiseLimits();
+            if (link == null) {
+                startLink(component, secret);
+            } else {
+                cancelLoginTimeout();
+                answerHandshake();
+                withholdStanzas(false);
+                link.repeatHandshakes();
             }
-            if (previous != null) {
-                previous.end("conflict", "a newer connection of " + component + " has replaced this one");
-            }
-            start(new ComponentLink(
-                    environment, component, secret, !config.get().site().isEmpty(), this));
         }
+    }
+
+    private void startLink(DomainJid component, String secret) {
+        components.register(component, this);
+        link = components.newLink(component, secret, this);
+        start(link);
+    }
+
+    /** Continues the negotiation at the step at which the program waits. */
+    private void continueNegotiation() {
+        if (phase == Phase.HEADER_WITHHELD) {
+            phase = Phase.OPENING;
+            streamId = sendHeader(namespace, domain, false);
+            startLoginTimeout();
+        } else if (phase == Phase.AUTHENTICATED) {
+            answerHandshake();
+        }
+    }
+
+    private void answerHandshake() {
+        phase = Phase.ANSWERED;
+        write("<handshake/>");
+        startMonitor(Objects.requireNonNull(domain), policy());
     }
 
     @Override
     public void connected() {
-        if (!accepted) {
-            accepted = true;
-            raiseLimits();
-            write("<handshake/>");
-            boolean isPrompt = environment.timers().nanos() - headerNanos < PROMPT_ANSWER_TIME.toNanos();
-            startMonitor(
-                    Objects.requireNonNull(domain),
-                    isPrompt ? ProgramMonitor.Proof.NONE : ProgramMonitor.Proof.OWN_ADDRESS);
-            proceed();
+        hasLease = true;
+        continueNegotiation();
+    }
+
+    @Override
+    public Readiness readiness() {
+        if (!hasTriedLogin()) {
+            return Readiness.WAITING;
+        }
+        boolean hasReacted = invitation != null && invitation.hasReacted;
+        if (hasReacted && !hasEnded() && channel().isActive()) {
+            return Readiness.RESPONSIVE;
+        }
+        return isFresh || hasReacted ? Readiness.CONNECTED : Readiness.WAITING;
+    }
+
+    @Override
+    public void standby(StandbyAnswer answer) {
+        policy().expectPingAnswers(answer.expectsPingAnswers());
+        if (answer.isInvited()) {
+            invitation = invitation == null ? new Invitation(components.nanos()) : invitation;
+            invitation.repeatedNanos = components.nanos();
+            onInvited(invitation);
+        } else if (!isWanted()) {
+            keepWaiting();
+        }
+    }
+
+    private void keepWaiting() {
+        invitation = null;
+        isFresh = false;
+        ComponentLink waiting = Objects.requireNonNull(link);
+        if (hasEnded()) {
+            waiting.close();
+        } else if (phase == Phase.ANSWERED && (hasUrgentStanza || waiting.backlogBytes() > MAX_STANDBY_BYTES)) {
+            policy().onTalkedAsStandby();
+            dismiss(
+                    "another instance is active, so this one's stanzas were not delivered; connect again as its standby");
+        } else if (policy().needsEarlyAnswer()) {
+            continueNegotiation();
         }
     }
 
     @Override
-    void onFailedProof() {
-        endKeepingLink(RECONNECT_TIME);
+    void onProgramLeft() {
+        if (link != null && link.wasStandby() && phase != Phase.ANSWERED) {
+            policy().onAbandonedWait(Duration.ofNanos(components.nanos() - headerNanos));
+        }
+    }
+
+    private void onInvited(Invitation current) {
+        if (hasEnded() || current.hasReacted) {
+            return;
+        }
+        continueNegotiation();
+        if (phase != Phase.ANSWERED) {
+            return;
+        }
+        if (current.pings == 0 || hasElapsed(PING_INTERVAL.pause(current.pings - 1), current.pingNanos)) {
+            current.pings++;
+            current.pingNanos = components.nanos();
+            pingProgram();
+        } else if (hasElapsed(READ_TIME, current.pingNanos)
+                && (!policy().expectsPingAnswers() || hasElapsed(policy().startTimeout(), current.sinceNanos))) {
+            examineSocket(current);
+        }
+    }
+
+    private void examineSocket(Invitation current) {
+        // Reading the kernel's tables is expensive on a host with many sockets.
+        if (!current.isExaminingSocket
+                && (current.pings == 1 || hasElapsed(EXAMINATION_INTERVAL, current.examinedNanos))) {
+            current.isExaminingSocket = true;
+            current.examinedNanos = components.nanos();
+            components
+                    .hasUnreadInput(channel())
+                    .whenCompleteAsync(
+                            (isUnread, failure) -> {
+                                current.isExaminingSocket = false;
+                                if (Boolean.FALSE.equals(isUnread) && invitation == current && !current.hasReacted) {
+                                    onPingsRead();
+                                }
+                            },
+                            channel().eventLoop());
+        }
+    }
+
+    /**
+     * A program that ignores pings shows that it works by reading them. One that should answer them may have abandoned its handshake, and
+     * needs a new stream. A program that does not read is left alone, because it would not notice the end of its stream.
+     */
+    private void onPingsRead() {
+        if (!policy().expectsPingAnswers()) {
+            onReaction();
+        } else if (!hasEnded()) {
+            long seconds = policy().startTimeout().toSeconds();
+            policy().onFailedStart();
+            dismiss("this instance is needed, but its program has not reacted within " + seconds
+                    + " s; connect again, or raise trestle.connector.program.start-timeout");
+        }
+    }
+
+    @Override
+    boolean onStanza(Stanza stanza, boolean isPingAnswer) {
+        if (hasLease || phase != Phase.ANSWERED) {
+            return true;
+        }
+        onReaction();
+        if (stanza instanceof Iq iq
+                && iq.type() == Iq.Type.GET
+                && (iq.to() == null
+                        || iq.to().equals(Objects.requireNonNull(link).server()))
+                && iq.child("ping", "urn:xmpp:ping") != null) {
+            write(iq.result()); // The program checks its connection, which is intact.
+            return false;
+        }
+        hasUrgentStanza |= !isPingAnswer && !(stanza instanceof Presence);
+        return true;
+    }
+
+    private void onReaction() {
+        if (invitation != null && !invitation.hasReacted && phase == Phase.ANSWERED) {
+            invitation.hasReacted = true;
+            Objects.requireNonNull(link).repeatHandshakes();
+        }
+    }
+
+    /** Ends the stream of a standby, and discards its stanzas. */
+    private void dismiss(String reason) {
+        Objects.requireNonNull(link).close();
+        end("connection-timeout", reason);
+    }
+
+    private ProgramPolicy policy() {
+        return components.policyOf(Objects.requireNonNull(domain));
+    }
+
+    private boolean hasElapsed(Duration time, long sinceNanos) {
+        return components.nanos() - sinceNanos >= time.toNanos();
     }
 }

@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.ProgramMonitor;
+import org.trestle.bridge.link.ProgramPolicy;
 import org.trestle.bridge.link.StreamFailure;
 import org.trestle.net.WriteFailures;
 import org.trestle.protocol.connector.ProgramState;
@@ -58,6 +59,9 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
+    /** How long a program that is being replaced may take to work off its input. */
+    private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(1);
+
     /** The input that is read although the link is full. A program that exits loses what is still in its own socket. */
     private static final int MAX_READ_AHEAD_BYTES = 2 << 20;
 
@@ -73,7 +77,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private boolean waiting;
     private boolean parsing;
     private boolean ended;
-
+    private boolean isYielding;
     private boolean withholdsStanzas;
 
     LocalStream(String contentNamespace) {
@@ -88,6 +92,23 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     /** Returns whether the cluster should queue stanzas for a while if the program vanishes without ending its stream. */
     abstract boolean mayReconnect();
+
+    /** Returns whether the program has presented credentials, and they have not been refused. */
+    boolean hasTriedLogin() {
+        return link != null;
+    }
+
+    /** Inspects a stanza of the program, and returns false if it has been answered here. */
+    boolean onStanza(Stanza stanza, boolean isPingAnswer) {
+        return true;
+    }
+
+    /** Called when the program has ended its stream or closed its connection. */
+    void onProgramLeft() {}
+
+    final boolean hasEnded() {
+        return ended;
+    }
 
     /** Returns a stage that completes when the program has gone and the link has closed. */
     final CompletionStage<Void> finished() {
@@ -108,7 +129,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     /** Returns whether this is a stream from that address which has not tried to log in. */
     final boolean isPendingFrom(InetAddress address) {
-        return link == null
+        return !hasTriedLogin()
                 && channel != null
                 && channel.remoteAddress() instanceof InetSocketAddress remote
                 && remote.getAddress().equals(address);
@@ -122,7 +143,12 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     public final void channelActive(ChannelHandlerContext context) {
         channel = context.channel();
         WriteFailures.keepReading(channel);
-        loginTimeout = context.executor()
+        startLoginTimeout();
+    }
+
+    final void startLoginTimeout() {
+        loginTimeout = channel()
+                .eventLoop()
                 .schedule(
                         () -> end("connection-timeout", "no login within " + LOGIN_TIMEOUT.toSeconds() + " s"),
                         LOGIN_TIMEOUT.toMillis(),
@@ -150,49 +176,47 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         tokenizer.withLimits(AUTHENTICATED);
     }
 
-    /** Starts the link, and handles no input until {@link #proceed}. The link has a timeout of its own. */
+    /** Starts the link, which has a timeout of its own. */
     final void start(FailoverLink started) {
         link = started;
-        waiting = true;
         cancelLoginTimeout();
         started.start();
     }
 
-    /** Continues the link that an ended stream has {@linkplain #endKeepingLink kept}, and returns false if there is none. */
-    final boolean adoptLinkOf(LocalStream previous) {
-        FailoverLink kept = previous.link;
-        if (kept == null || !previous.ended || !kept.isOpen()) {
-            return false;
-        }
-        previous.link = null;
-        previous.finishLink(false);
-        link = kept;
-        kept.handOverTo(this);
-        cancelLoginTimeout();
-        return true;
-    }
-
     /** Starts to check the program, which has just been told of its session. */
-    final void startMonitor(Jid address, ProgramMonitor.Proof proof) {
-        monitor = new ProgramMonitor(Objects.requireNonNull(link), address, this);
-        withholdStanzas(proof == ProgramMonitor.Proof.OWN_ADDRESS);
-        monitor.start(proof);
+    final void startMonitor(Jid address, ProgramPolicy policy) {
+        monitor = new ProgramMonitor(Objects.requireNonNull(link), address, policy, this);
+        monitor.start();
     }
 
-    /** Ends a stream whose program has not noticed the start of its session. */
-    abstract void onFailedProof();
+    final void pingProgram() {
+        Objects.requireNonNull(monitor).ping();
+    }
 
     @Override
-    public final void onProof(boolean hasSucceeded) {
-        if (hasSucceeded) {
-            withholdStanzas(false);
-        } else {
-            onFailedProof();
+    public final int maxUnconfirmedBytes() {
+        return maxBacklogBytes.getAsInt();
+    }
+
+    /** Lets the program finish the stanzas that it has, so that a switch loses none of their results. */
+    @Override
+    public final void yieldRequested() {
+        if (!isYielding) {
+            isYielding = true;
+            withholdStanzas(true);
+            if (monitor != null) {
+                monitor.ping();
+            }
+            channel().eventLoop().schedule(this::endForSuccessor, YIELD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         }
+    }
+
+    private void endForSuccessor() {
+        end("connection-timeout", "another instance is taking over; connect again as its standby");
     }
 
     /** While this is on, the cluster keeps the stanzas, so the next stream or instance can still get them. */
-    private void withholdStanzas(boolean on) {
+    final void withholdStanzas(boolean on) {
         withholdsStanzas = on;
         updateLinkReading();
     }
@@ -218,7 +242,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         channel().eventLoop().execute(this::parse);
     }
 
-    private void cancelLoginTimeout() {
+    final void cancelLoginTimeout() {
         if (loginTimeout != null) {
             loginTimeout.cancel(false);
         }
@@ -249,7 +273,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         write(request);
     }
 
-    private void write(Stanza stanza) {
+    final void write(Stanza stanza) {
         ByteBuf bytes = channel().alloc().buffer(stanza.payload().length + 256);
         stanza.encode(bytes);
         write(bytes);
@@ -259,9 +283,15 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     final void forward(StanzaReader reader, Token.Child child) {
         StanzaParseResult result = reader.read(child);
         if (result instanceof StanzaParseResult.Valid valid) {
-            if (!Objects.requireNonNull(monitor).consumes(valid.stanza())
+            boolean isPingAnswer = monitor != null && monitor.consumes(valid.stanza());
+            if (onStanza(valid.stanza(), isPingAnswer)
+                    && !isPingAnswer
                     && !Objects.requireNonNull(link).send(valid.stanza())) {
                 end("resource-constraint", "the nodes have not acknowledged the earlier stanzas");
+            } else if (isPingAnswer
+                    && isYielding
+                    && Objects.requireNonNull(monitor).hasCaughtUp()) {
+                channel().eventLoop().execute(this::endForSuccessor);
             }
         } else if (result instanceof StanzaParseResult.Refused refused) {
             if (refused.reply() != null) {
@@ -333,7 +363,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     /** Forwards the stanzas that backpressure has left unparsed. The link has room for them beyond its usual limit. */
     private void forwardRemainingInput() {
-        handleInput(() -> monitor != null);
+        handleInput(this::hasTriedLogin);
     }
 
     private boolean handleNext() {
@@ -352,50 +382,38 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         } else if (token instanceof Token.Violation violation) {
             end(violation.rule().name().toLowerCase(Locale.ROOT).replace('_', '-'), violation.text());
         } else if (token != null) {
-            close("", true);
+            onProgramLeft();
+            close(null, true);
         }
         return token != null;
     }
 
     @Override
     public final void failed(StreamFailure failure) {
-        close(failure.xml(), true);
+        close(failure, true);
     }
 
     /** Ends the stream with an error. The stanzas that the program has sent are still delivered. */
     final void end(String condition, String text) {
         forwardRemainingInput();
-        if (!ended) {
-            StreamFailure failure = new StreamFailure(condition, text);
-            log.info("closing the local stream from {}: {}", channel().remoteAddress(), failure);
-            close(failure.xml(), !mayReconnect());
-        }
+        close(new StreamFailure(condition, text), !mayReconnect());
     }
 
-    /** Ends the stream of a program that has failed its proof. Its next stream can take the link, with the lease, for this long. */
-    final void endKeepingLink(Duration time) {
-        StreamFailure failure = new StreamFailure(
-                "reset", "this instance has become active, but its program has not reacted; connect again");
-        log.info("closing the local stream from {}: {}", channel().remoteAddress(), failure);
-        closeChannel(failure.xml());
-        channel()
-                .eventLoop()
-                .schedule(
-                        () -> {
-                            if (link != null) {
-                                Objects.requireNonNull(monitor).report(ProgramState.UNRESPONSIVE);
-                                finishLink(!mayReconnect());
-                            }
-                        },
-                        time.toMillis(),
-                        TimeUnit.MILLISECONDS);
-    }
-
-    private void close(String error, boolean forGood) {
-        if (!ended) {
-            closeChannel(error);
-            finishLink(forGood);
+    /** @param failure null if the program has ended its stream */
+    private void close(@Nullable StreamFailure failure, boolean forGood) {
+        if (ended) {
+            return;
         }
+        StreamFailure sent = failure == null ? null : failure.withRfc3920Condition();
+        if (sent != null) {
+            log.info(
+                    "closing the local stream of {} from {}: {}",
+                    link == null ? "an unknown program" : link.status().peer(),
+                    channel().remoteAddress(),
+                    sent);
+        }
+        closeChannel(sent == null ? "" : sent.xml());
+        finishLink(forGood, sent == null ? "the program ended its stream" : "it sent the program " + sent);
     }
 
     private void closeChannel(String error) {
@@ -411,9 +429,15 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         channel().closeFuture().addListener(closed -> timeout.cancel(false));
     }
 
-    private void finishLink(boolean forGood) {
+    private void finishLink(boolean forGood, String reason) {
         ended = true;
         cancelLoginTimeout();
+        if (monitor != null) {
+            monitor.stop();
+        }
+        if (link != null) {
+            link.endReason(reason);
+        }
         CompletionStage<Void> linkClosed =
                 link == null ? CompletableFuture.completedFuture(null) : link.finish(forGood);
         linkClosed.thenRun(() -> channel().closeFuture().addListener(closed -> finished.complete(null)));
@@ -424,7 +448,8 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
         forwardRemainingInput();
         if (!ended) {
-            finishLink(!mayReconnect());
+            onProgramLeft();
+            finishLink(!mayReconnect(), "the program closed its connection");
         }
     }
 

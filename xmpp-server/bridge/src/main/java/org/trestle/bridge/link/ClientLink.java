@@ -50,7 +50,7 @@ public final class ClientLink extends FailoverLink {
     }
 
     private final String plainResponse;
-    private final LoginListener listener;
+    private final LoginListener login;
 
     /** The stanzas that have arrived before the session was resumable, and before its owner knew of it. */
     private final List<Stanza> early = new ArrayList<>();
@@ -81,7 +81,7 @@ public final class ClientLink extends FailoverLink {
             Environment environment, DomainJid domain, String name, String plainResponse, LoginListener listener) {
         super(environment, NodeDialer.Port.CLIENT, domain, name, listener);
         this.plainResponse = plainResponse;
-        this.listener = listener;
+        this.login = listener;
     }
 
     /** Binds a resource with this request (RFC 6120 7), now or when a node is available. */
@@ -176,7 +176,7 @@ public final class ClientLink extends FailoverLink {
         startSession();
         if (!loginReported) {
             loginReported = true;
-            listener.authenticated();
+            login.authenticated();
         }
     }
 
@@ -191,7 +191,7 @@ public final class ClientLink extends FailoverLink {
             fail(new StreamFailure("not-authorized", "the cluster no longer accepts this login (" + failure + ")"));
         } else {
             close();
-            listener.refused(element);
+            login.refused(element);
         }
     }
 
@@ -244,7 +244,7 @@ public final class ClientLink extends FailoverLink {
         }
         resumptionId = id;
         onAccepted(connection);
-        listener.bound(result);
+        login.bound(result);
         sendOver(connection, false);
         List.copyOf(early).forEach(this::deliver);
         early.clear();
@@ -287,10 +287,10 @@ public final class ClientLink extends FailoverLink {
             if (isConflict(iq) && nextAnswerNanos - bindNanos < STANDBY_TIME.toNanos()) {
                 connection.hasReportedConflict = true;
                 repeatsBind = true;
-                onStandby();
+                onStandby(true);
             } else if (iq.isError()) {
                 bindRequest = null;
-                listener.bound(iq);
+                login.bound(iq);
             } else {
                 bindResult = iq;
                 connection.write("<enable" + SM + " resume='true'" + HEARTBEAT + "/>");
@@ -339,6 +339,8 @@ public final class ClientLink extends FailoverLink {
                 onStreamManagement(this, child.tag());
             } else if (child.tag().is(ConnectorProtocol.SLOWED.name(), ConnectorProtocol.NAMESPACE)) {
                 onSlowed(this);
+            } else if (child.tag().is(ConnectorProtocol.YIELD.name(), ConnectorProtocol.NAMESPACE)) {
+                onYieldRequested();
             } else if (child.tag().namespace().equals(Namespaces.CLIENT)) {
                 onStanza(this, reader.read(child));
             }

@@ -14,12 +14,14 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.SequenceId;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaParseResult;
 import org.trestle.protocol.stanza.StanzaReader;
+import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.protocol.xml.StartTag;
 import org.trestle.protocol.xml.Token;
@@ -45,7 +47,8 @@ public final class ComponentLink extends FailoverLink {
     private static final Duration STANDBY_CONNECTION_TIME = Duration.ofSeconds(20);
 
     /** Many programs do not connect again after {@code conflict}, which the node sends. */
-    private static final StreamFailure LEASE_ENDED = new StreamFailure("reset", ConnectorProtocol.LEASE_ENDED);
+    private static final StreamFailure LEASE_ENDED =
+            new StreamFailure("connection-timeout", ConnectorProtocol.LEASE_ENDED);
 
     private static final int MAX_NODE_REQUESTS = 1024;
     private static final String ACK_ID_PREFIX = "sequence-";
@@ -159,21 +162,34 @@ public final class ComponentLink extends FailoverLink {
     }
 
     @Override
-    void beforeClose() {
+    void beforeClose(String reason) {
         if (hasLease) {
-            connections.stream()
-                    .filter(NodeConnection::isAuthenticated)
-                    .forEach(each -> each.write(ConnectorProtocol.RELEASE.toString()));
+            String release = Element.of(ConnectorProtocol.RELEASE.name(), ConnectorProtocol.NAMESPACE)
+                    .attribute(ConnectorProtocol.REASON_ATTRIBUTE, reason)
+                    .build()
+                    .toString();
+            connections.stream().filter(NodeConnection::isAuthenticated).forEach(each -> each.write(release));
         }
     }
 
-    private void onOtherInstanceActive() {
+    /** A standby has nothing to lose, so it also outlasts an outage of the cluster. */
+    @Override
+    boolean isWaitingForLease() {
+        return newest == null && wasStandby();
+    }
+
+    /** Asks for the lease at once, because the listener's readiness has changed. */
+    public void repeatHandshakes() {
+        List.copyOf(connections).forEach(each -> ((Connection) each).repeatHandshake());
+    }
+
+    private void onStandbyAnswer(StandbyAnswer answer) {
         if (newest == null) {
-            if (!wasStandby()) {
+            if (!answer.isInvited() && !wasStandby()) {
                 log.info("another instance of {} is active; waiting as its standby", domain);
             }
-
-            onStandby();
+            onStandby(!answer.isInvited());
+            listener.standby(answer);
         } else if (!hasLease) {
             fail(LEASE_ENDED); // Both instances were connected before the cluster's upgrade.
         }
@@ -370,12 +386,14 @@ public final class ComponentLink extends FailoverLink {
                     hasLease |= tag.attribute(ConnectorProtocol.LEASE_ATTRIBUTE) != null;
                     markAuthenticated();
                     onAuthenticated(this, tag.attribute("node"));
-                } else if (tag.is(ConnectorProtocol.STANDBY.name(), ConnectorProtocol.NAMESPACE)) {
+                } else if (tag.is(StandbyAnswer.ELEMENT, ConnectorProtocol.NAMESPACE)) {
                     isStandby = true;
-                    onOtherInstanceActive();
+                    onStandbyAnswer(StandbyAnswer.read(tag::attribute));
                 }
             } else if (tag.is(ConnectorProtocol.SLOWED.name(), ConnectorProtocol.NAMESPACE)) {
                 onSlowed(this);
+            } else if (tag.is(ConnectorProtocol.YIELD.name(), ConnectorProtocol.NAMESPACE)) {
+                onYieldRequested();
             } else if (tag.is("origin", ConnectorProtocol.NAMESPACE)) {
                 announced.add(new Origin(
                         String.valueOf(tag.attribute("stanza")),

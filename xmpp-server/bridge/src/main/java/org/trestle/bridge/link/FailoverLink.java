@@ -21,6 +21,8 @@ import org.trestle.base.time.Timers;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.NodeList;
+import org.trestle.protocol.connector.Readiness;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -87,6 +89,17 @@ public abstract class FailoverLink {
 
         /** Called once if the link cannot continue. It is closed then. */
         default void failed(StreamFailure failure) {}
+
+        /** Returns what the link's requests for the lease say about the program. */
+        default Readiness readiness() {
+            return Readiness.UNKNOWN;
+        }
+
+        /** Called a few times per second while a component's link waits for the lease. */
+        default void standby(StandbyAnswer answer) {}
+
+        /** Called, perhaps repeatedly, when a successor is ready. The link should {@link FailoverLink#finish} within two seconds. */
+        default void yieldRequested() {}
     }
 
     /**
@@ -121,7 +134,7 @@ public abstract class FailoverLink {
 
     private final NodeDialer.Port port;
     private final String peerName;
-    private Listener listener;
+    final Listener listener;
     private final Map<String, CompletableFuture<Iq>> requests = new HashMap<>();
 
     /** The last failure of each node, so that a failure that repeats is logged once. */
@@ -134,6 +147,7 @@ public abstract class FailoverLink {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private State state = State.OPEN;
     private boolean endsStream;
+    private String endReason = "";
     private @Nullable NodeConnection sending;
     private Timers.@Nullable Timer nextTick;
     private boolean ackRequested;
@@ -181,17 +195,16 @@ public abstract class FailoverLink {
         return failure.isTransient();
     }
 
+    public final DomainJid server() {
+        return server;
+    }
+
     /** Starts to connect. */
     public final void start() {
         environment.nodes().isolation().onLinkStarted(now());
         standbyUntilNanos = now();
         usableNanos = now();
         tick();
-    }
-
-    /** Passes the further stanzas and events to another listener. */
-    public final void handOverTo(Listener next) {
-        listener = next;
     }
 
     /** Sends a stanza, now or when a node is available. Returns false if too many are unacknowledged. */
@@ -225,6 +238,20 @@ public abstract class FailoverLink {
     /** Returns the age of the oldest stanza that no node has acknowledged, or zero. */
     private Duration backlogAge() {
         return output.oldestAge(now());
+    }
+
+    final boolean isPaused() {
+        return paused;
+    }
+
+    /** Records that the receiver is working, so that the link does not give up while it is paused for that receiver. */
+    final void onReceiverProgress() {
+        usableNanos = now();
+    }
+
+    /** Sets the reason for which the link is about to close. A component's link reports it to the cluster. */
+    public final void endReason(String reason) {
+        endReason = endReason.isEmpty() ? reason : endReason;
     }
 
     /** Pauses or resumes reading from the nodes, because the receiver is slow. */
@@ -289,7 +316,7 @@ public abstract class FailoverLink {
 
     private void closeConnections() {
         environment.nodes().isolation().onLinkClosed(now());
-        beforeClose();
+        beforeClose(endReason);
         state = State.CLOSED;
         if (nextTick != null) {
             nextTick.cancel();
@@ -313,6 +340,7 @@ public abstract class FailoverLink {
                     peerName,
                     output.added() - output.acknowledged(),
                     failure);
+            endReason(failure.toString());
             close();
             listener.failed(failure);
         }
@@ -345,6 +373,12 @@ public abstract class FailoverLink {
         }
     }
 
+    final void onYieldRequested() {
+        if (isOpen()) {
+            listener.yieldRequested();
+        }
+    }
+
     /** Closes the sending connection. The caller has another one on which the link can continue. */
     final void leaveStalledNode() {
         String reason = "the node did not acknowledge a stanza within " + stallTimeout.toSeconds() + " s";
@@ -362,7 +396,7 @@ public abstract class FailoverLink {
         requestAckIfNeeded();
         refreshNodes();
         Duration giveUpAfter = environment.giveUpAfter();
-        if (sending != null && !paused && isOpen()) {
+        if (isOpen() && ((sending != null && !paused) || isWaitingForLease())) {
             usableNanos = now();
         } else if (giveUpAfter != null && now() - usableNanos > giveUpAfter.toNanos()) {
             giveUp(" for " + giveUpAfter.toSeconds() + " s");
@@ -370,12 +404,7 @@ public abstract class FailoverLink {
     }
 
     private void giveUp(String time) {
-        if (isStandby()) {
-            // A standby that hangs does not return, so the cluster stops counting on it.
-            close();
-            listener.failed(new StreamFailure(
-                    "reset", "another instance has been active" + time + "; connect again to remain its standby"));
-        } else if (sending != null && paused) {
+        if (sending != null && paused) {
             fail(new StreamFailure("resource-constraint", "the program has not read its stanzas" + time));
         } else {
             fail(new StreamFailure(
@@ -428,12 +457,18 @@ public abstract class FailoverLink {
                 environment.instance(),
                 uniqueName,
                 isRenewal,
-                environment.nodes().isolation().wasIsolated(now()));
+                environment.nodes().isolation().wasIsolated(now()),
+                listener.readiness());
     }
 
-    /** Records a node's answer that another instance is active. */
-    final void onStandby() {
-        wasStandby = true;
+    /** Returns whether the link is a standby, which may wait for any time. */
+    boolean isWaitingForLease() {
+        return isStandby();
+    }
+
+    /** Records a node's answer that the link does not get the lease yet. */
+    final void onStandby(boolean isOtherActive) {
+        wasStandby |= isOtherActive;
         standbyUntilNanos = now() + FAILOVER_TIMEOUT.toNanos();
     }
 
@@ -447,7 +482,7 @@ public abstract class FailoverLink {
     }
 
     /** Called before the link closes its connections for good. */
-    void beforeClose() {}
+    void beforeClose(String reason) {}
 
     /** Records that a node has accepted the peer. */
     final void onAccepted(NodeConnection connection) {

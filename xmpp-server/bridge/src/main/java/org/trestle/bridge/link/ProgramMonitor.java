@@ -3,9 +3,8 @@ package org.trestle.bridge.link;
 import com.google.common.primitives.Longs;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,43 +15,40 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
 /**
- * Checks that the program behind a link works, and reports its {@link ProgramState} to the cluster. Confined to the link's thread.
+ * Checks that the program behind a link works, and reports its {@link ProgramState} to the cluster. A report ends nothing: it only lets
+ * a standby that works take over. Confined to the link's thread.
  *
  * <p>The monitor pings the program (XEP-0199) periodically and between its stanzas, so a program that works through a backlog keeps
- * answering. A reply to a stanza is progress too. Other output is not, because a timer may produce it while the reader hangs. A
- * program that has never answered a ping is not judged. Time is counted in ticks, so a pause of the whole host does not count.
+ * answering. Other output extends the timeout by one for each stanza ahead of the next ping, but no further, because a timer may
+ * produce it while the reader hangs. A program that ignores pings is not judged. Time is counted in ticks, so a pause of the whole host
+ * does not count.
  */
 public final class ProgramMonitor {
     private static final Logger log = LoggerFactory.getLogger(ProgramMonitor.class);
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final int PING_SECONDS = 2;
-    private static final int TIMEOUT_SECONDS = 12;
-    private static final int PROOF_SECONDS = 3;
+
+    /** The interval while a ping is unanswered. The program may have dropped that one. */
+    private static final int SLOW_PING_SECONDS = 12;
+
     private static final int REPORT_RETRY_SECONDS = 5;
 
     /** A report is repeated, because an abandoned node may have committed an older one after it. */
     private static final int REPORT_REPEAT_SECONDS = 60;
+
+    /** A promotion has succeeded if the program has worked for this many response timeouts. */
+    private static final int TIMEOUTS_UNTIL_STABLE = 25;
 
     // In each second, the first pings are close together. The later ones add little to a high rate.
     private static final int DENSE_PINGS_PER_SECOND = 64;
     private static final int STANZAS_PER_DENSE_PING = 8;
     private static final int STANZAS_PER_PING = 32;
 
-    private static final int MAX_UNANSWERED_PINGS = 1024;
+    /** A program that needs this long per stanza may need as long for a ping, so it gets fewer. */
+    private static final Duration SLOW_PACE = Duration.ofMillis(100);
 
-    /** How a program has to show that it has noticed the start of its session. */
-    public enum Proof {
-        /** It has only just logged in. */
-        NONE,
-        /** It must send any stanza. */
-        STANZA,
-        /**
-         * It must answer a ping without a recipient, for which it needs its own address. A library that has abandoned its
-         * handshake, such as xmpp.js after 2 s, lacks that address, but still answers other pings.
-         */
-        OWN_ADDRESS
-    }
+    private static final int MAX_UNANSWERED_PINGS = 1024;
 
     /** The connection to the program. */
     public interface Program {
@@ -61,166 +57,236 @@ public final class ProgramMonitor {
         /** Returns whether the program's output is left unread because the cluster is behind. */
         boolean isThrottled();
 
-        /** Reports the outcome of a proof. After a failure, the monitor has stopped. */
-        void onProof(boolean hasSucceeded);
+        /** Returns how much memory the program's unconfirmed messages may take. */
+        int maxUnconfirmedBytes();
     }
 
-    /** @param senders the hashes of the senders of the messages and presence just before this ping, for which no reply was seen */
-    private record Ping(long number, List<Integer> senders) {}
+    /** @param stanzas the number of stanzas between the previous ping and this one */
+    private record Ping(long number, int stanzas, long sentNanos) {}
+
+    private record Report(ProgramState state, @Nullable Boolean answersPings) {}
 
     private final FailoverLink link;
     private final Jid address;
+    private final ProgramPolicy policy;
     private final Program program;
     private final String idPrefix;
     private final Deque<Ping> unanswered = new ArrayDeque<>();
-    private List<Integer> senders = new ArrayList<>();
-    private Proof proof = Proof.NONE;
-    private ProgramState state = ProgramState.UNKNOWN;
-    private boolean isStopped;
+    private final UnconfirmedMessages messages = new UnconfirmedMessages();
+    private Report reported = new Report(ProgramState.UNKNOWN, null);
     private boolean answersPings;
-    private boolean hasSent;
+    private boolean hasReacted;
     private long pings;
+    private long lastAnswerNanos;
+
+    /** How long the program has needed for each of the stanzas that it has confirmed last. */
+    private Duration pace = Duration.ZERO;
+
     private int pingsInSecond;
     private int stanzasSincePing;
+    private int unconfirmedStanzas;
     private int secondsUntilPing;
     private int secondsUntilReport;
-    private int secondsWithoutProgress;
-    private int secondsOfProof;
+    private int activeSeconds;
+    private int workingSeconds;
+    private int secondsWithoutAnswer;
+    private int secondsWithoutOutput;
 
-    public ProgramMonitor(FailoverLink link, Jid address, Program program) {
+    public ProgramMonitor(FailoverLink link, Jid address, ProgramPolicy policy, Program program) {
         this.link = link;
         this.address = address;
+        this.policy = policy;
         this.program = program;
         idPrefix = "alive-" + Integer.toHexString(link.uniqueName.hashCode()) + "-";
+        lastAnswerNanos = link.now();
     }
 
-    /** Starts the checks, after the program has been told of its session. They end with the link. */
-    public void start(Proof required) {
-        proof = required;
-        if (required != Proof.NONE) {
-            report(ProgramState.STARTING);
-        }
-        if (required == Proof.OWN_ADDRESS) {
-            ping(null);
-            ping(address);
-        }
+    /** Starts the checks, after the program has been told of its session. They run while the link has a node, and end with it. */
+    public void start() {
         link.environment.timers().after(TICK, this::tick);
     }
 
     public ProgramState state() {
-        return state;
+        return reported.state;
+    }
+
+    /** Returns whether the program has confirmed all that it has been sent. */
+    public boolean hasCaughtUp() {
+        return answersPings && unconfirmedStanzas == 0 && unanswered.isEmpty();
     }
 
     /** Called after a stanza has been written to the program. */
     public void delivered(Stanza stanza) {
-        if (!answersPings || unanswered.size() >= MAX_UNANSWERED_PINGS) {
+        if (!answersPings && !policy.expectsPingAnswers()) {
             return;
         }
-        if (!(stanza instanceof Iq)) {
-            senders.add(hashOf(stanza.from()));
+        messages.add(stanza, pings + 1, program.maxUnconfirmedBytes());
+        unconfirmedStanzas++;
+        stanzasSincePing++;
+        if (stanzasSincePing >= stanzasPerPing() && unanswered.size() < MAX_UNANSWERED_PINGS) {
+            ping();
         }
-        if (++stanzasSincePing
-                >= (pingsInSecond < DENSE_PINGS_PER_SECOND ? STANZAS_PER_DENSE_PING : STANZAS_PER_PING)) {
-            ping(address);
+    }
+
+    private int stanzasPerPing() {
+        if (pingsInSecond >= DENSE_PINGS_PER_SECOND) {
+            return STANZAS_PER_PING;
         }
+        // The first stanzas of a backlog show the program's pace, before it has to work through a longer run.
+        return pace.compareTo(SLOW_PACE) > 0
+                ? STANZAS_PER_DENSE_PING
+                : Math.min(unconfirmedStanzas - stanzasSincePing, STANZAS_PER_DENSE_PING);
     }
 
     /** Inspects a stanza from the program. Returns true if it answers a ping, so that it must not be forwarded. */
     public boolean consumes(Stanza stanza) {
-        hasSent = true;
-        if (proof == Proof.STANZA) {
-            endProof(true);
+        hasReacted = true;
+        secondsWithoutOutput = 0;
+        if (!(stanza instanceof Iq iq) || iq.isRequest()) {
+            return false;
         }
-        if (stanza instanceof Iq iq && !iq.isRequest()) {
-            secondsWithoutProgress = 0;
-            Long number = iq.id().startsWith(idPrefix) ? Longs.tryParse(iq.id().substring(idPrefix.length())) : null;
-            if (number != null) {
-                onAnswer(number);
-            }
-            return number != null;
+        secondsWithoutAnswer = 0;
+        Long number = iq.id().startsWith(idPrefix) ? Longs.tryParse(iq.id().substring(idPrefix.length())) : null;
+        if (number != null) {
+            onAnswer(number);
         }
-        if (!unanswered.isEmpty() && unanswered.element().senders.remove(hashOf(stanza.to()))) {
-            secondsWithoutProgress = 0;
-        }
-        return false;
-    }
-
-    private static Integer hashOf(@Nullable Jid peer) {
-        return peer == null ? 0 : peer.bare().hashCode();
+        return number != null;
     }
 
     private void onAnswer(long number) {
         answersPings = true;
-        secondsUntilPing = Math.min(secondsUntilPing, PING_SECONDS);
+        policy.expectPingAnswers(true);
+        messages.confirm(number);
+        long now = link.now();
         while (!unanswered.isEmpty() && unanswered.element().number <= number) {
-            unanswered.remove();
+            Ping answered = unanswered.remove();
+            unconfirmedStanzas -= answered.stanzas;
+            long elapsed = Math.min(now - answered.sentNanos, now - lastAnswerNanos);
+            if (answered.stanzas > 0) {
+                pace = Duration.ofNanos(elapsed / answered.stanzas);
+            }
         }
-        if (proof == Proof.OWN_ADDRESS) {
-            endProof(number == 1);
-        }
+        lastAnswerNanos = now;
+        secondsUntilPing = unanswered.isEmpty() ? PING_SECONDS : SLOW_PING_SECONDS;
     }
 
-    private void ping(@Nullable Jid to) {
+    /** Pings the program now. */
+    public void ping() {
         pings++;
-        if (answersPings && unanswered.size() < MAX_UNANSWERED_PINGS) {
-            unanswered.add(new Ping(pings, senders));
+        if (unanswered.size() < MAX_UNANSWERED_PINGS) {
+            unanswered.add(new Ping(pings, stanzasSincePing, link.now()));
+            stanzasSincePing = 0;
         }
-        senders = new ArrayList<>();
-        stanzasSincePing = 0;
         pingsInSecond++;
-        secondsUntilPing = answersPings && state != ProgramState.UNRESPONSIVE ? PING_SECONDS : TIMEOUT_SECONDS;
-        program.ping(Iq.of(Iq.Type.GET, link.server, to, idPrefix + pings, PING));
-    }
-
-    private void endProof(boolean hasSucceeded) {
-        proof = Proof.NONE;
-        isStopped = !hasSucceeded;
-        program.onProof(hasSucceeded);
+        secondsUntilPing = SLOW_PING_SECONDS;
+        program.ping(Iq.of(Iq.Type.GET, link.server, address, idPrefix + pings, PING));
     }
 
     private void tick() {
-        if (isStopped || !link.isOpen()) {
+        if (!link.isOpen()) {
             return;
         }
         link.environment.timers().after(TICK, this::tick);
         pingsInSecond = 0;
         // Without a node, the program may be blocked by a request of its own.
-        if (!program.isThrottled() && link.sending() != null) {
-            secondsWithoutProgress = unanswered.isEmpty() ? 0 : secondsWithoutProgress + 1;
+        if (link.sending() == null) {
+            return;
+        }
+        if (!program.isThrottled()) {
+            activeSeconds++;
+            secondsWithoutAnswer = unanswered.isEmpty() ? 0 : secondsWithoutAnswer + 1;
+            secondsWithoutOutput++;
             if (--secondsUntilPing <= 0) {
-                ping(address);
+                ping();
             }
         }
-        if (proof == Proof.NONE) {
-            judge();
-        } else if (++secondsOfProof >= PROOF_SECONDS) {
-            // The program may ignore all pings. Only a standby is required to connect again, and can prove itself that
-            // way.
-            endProof(hasSent || !link.wasStandby());
+        Report current = judge();
+        if (current.state == ProgramState.WORKING) {
+            onWorking();
+        } else if (current.state == ProgramState.UNRESPONSIVE && link.isPaused()) {
+            returnMessages(); // A link that cannot read would miss the request to yield.
         }
-    }
-
-    private void judge() {
-        ProgramState current =
-                secondsWithoutProgress < TIMEOUT_SECONDS ? ProgramState.WORKING : ProgramState.UNRESPONSIVE;
-        if (current != state || --secondsUntilReport <= 0) {
+        if (!current.equals(reported) || --secondsUntilReport <= 0) {
             report(current);
         }
     }
 
-    /** Tells the cluster the state of the program. */
-    public void report(ProgramState current) {
-        if (current != state && current == ProgramState.UNRESPONSIVE) {
-            log.warn("the program of {} does not answer, so a standby may take over; restart the program", address);
-        } else if (current != state && state == ProgramState.UNRESPONSIVE) {
+    private Report judge() {
+        if (answersPings) {
+            return new Report(hangs() ? ProgramState.UNRESPONSIVE : ProgramState.WORKING, true);
+        }
+        boolean hasHadTimeToStart = activeSeconds >= policy.startTimeout().toSeconds();
+        if (policy.expectsPingAnswers() && !hasReacted) {
+            return new Report(hasHadTimeToStart ? ProgramState.UNRESPONSIVE : ProgramState.STARTING, null);
+        }
+        if (hasHadTimeToStart) {
+            policy.expectPingAnswers(false);
+            messages.confirm(Long.MAX_VALUE);
+        }
+        return new Report(ProgramState.WORKING, hasHadTimeToStart ? Boolean.FALSE : null);
+    }
+
+    private boolean hangs() {
+        int ahead = unanswered.isEmpty() ? 0 : unanswered.element().stanzas;
+        long timeout = policy.responseTimeout().toSeconds();
+        // A longer run of stanzas than the last one takes correspondingly longer. The factor allows for variation.
+        long limit = timeout + pace.multipliedBy(2L * Math.max(0, ahead - 1)).toSeconds();
+        boolean isSendingResults = secondsWithoutOutput < timeout;
+        return secondsWithoutAnswer >= (isSendingResults ? Math.max(limit, timeout * (ahead + 1)) : limit);
+    }
+
+    private void onWorking() {
+        if (++workingSeconds == TIMEOUTS_UNTIL_STABLE * policy.responseTimeout().toSeconds()) {
+            policy.onStable();
+        }
+        if (answersPings || secondsWithoutOutput <= 1) {
+            link.onReceiverProgress();
+        }
+    }
+
+    private void report(Report current) {
+        if (current.state != state() && current.state == ProgramState.UNRESPONSIVE) {
+            log.warn(
+                    "the program of {} does not answer, so a standby may take over; restart the program, or raise the timeouts in"
+                            + " trestle.connector.program if it is only slow",
+                    address);
+        } else if (current.state != state() && state() == ProgramState.UNRESPONSIVE) {
             log.info("the program of {} answers again", address);
         }
-        state = current;
+        reported = current;
         secondsUntilReport = REPORT_RETRY_SECONDS;
-        link.ask(null, Iq.Type.SET, current.report(link.uniqueName)).thenAccept(answer -> {
-            if (!answer.isError() && state == current) {
-                secondsUntilReport = REPORT_REPEAT_SECONDS;
-            }
-        });
+        link.ask(null, Iq.Type.SET, current.state.report(link.uniqueName, current.answersPings))
+                .thenAccept(answer -> {
+                    if (!answer.isError() && Objects.equals(reported, current)) {
+                        secondsUntilReport = REPORT_REPEAT_SECONDS;
+                    }
+                });
+    }
+
+    /** Called once when the program's stream has ended, before the link finishes. */
+    public void stop() {
+        returnMessages();
+        if (state() != ProgramState.UNRESPONSIVE) {
+            return;
+        }
+        if (!answersPings) {
+            policy.onFailedStart();
+        } else if (link.wasStandby()
+                && workingSeconds
+                        < TIMEOUTS_UNTIL_STABLE * policy.responseTimeout().toSeconds()) {
+            policy.onFailedTerm();
+        }
+    }
+
+    private void returnMessages() {
+        int unconfirmed = messages.size();
+        if (unconfirmed > 0) {
+            int returned = messages.returnAll(address, error -> link.isOpen() && link.send(error));
+            log.warn(
+                    "the program of {} has not confirmed {} messages; returned {} of them to their senders",
+                    address,
+                    unconfirmed,
+                    returned);
+        }
     }
 }

@@ -38,6 +38,16 @@ public record StreamFailure(String condition, String text) {
         return condition.equals("not-authorized") || condition.equals("host-unknown");
     }
 
+    /** Returns this failure with a condition that RFC 3920 has too. Some libraries fail on any other, and do not connect again. */
+    public StreamFailure withRfc3920Condition() {
+        return switch (condition) {
+            case "reset" -> new StreamFailure("connection-timeout", text);
+            case "not-well-formed" -> new StreamFailure("bad-format", text);
+            case "unsupported-feature" -> new StreamFailure("undefined-condition", text);
+            default -> this;
+        };
+    }
+
     /** Returns the stream error, for a stream whose header declares the prefix {@code stream}. */
     public String xml() {
         return "<stream:error>"

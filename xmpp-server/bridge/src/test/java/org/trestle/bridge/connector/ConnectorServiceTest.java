@@ -2,7 +2,9 @@ package org.trestle.bridge.connector;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.Closeable;
@@ -13,6 +15,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Scanner;
@@ -26,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.bridge.link.StreamFailure;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 
@@ -72,7 +76,9 @@ final class ConnectorServiceTest {
         for (Closeable socket : sockets) {
             socket.close();
         }
-        connector.close();
+        if (connector != null) {
+            connector.close();
+        }
     }
 
     private ServerSocket listen() throws IOException {
@@ -154,21 +160,75 @@ final class ConnectorServiceTest {
         first.assertConnected();
     }
 
+    /** Answers the link's next handshake as a node that does not grant the lease, and returns the readiness that it has stated. */
+    private static String answerStandby(Socket atNode, boolean isInvited) throws IOException {
+        String readiness = readUntil(atNode, "readiness='(\\w+)'.*</handshake>").group(1);
+        write(atNode, new StandbyAnswer(isInvited, false).xml());
+        return readiness;
+    }
+
     @Test
-    void aProgramThatHasAbandonedItsHandshakeGetsItsSessionOverANewStream() throws Exception {
-        Socket abandoned = handshake("127.0.0.1", "cb1");
+    void aStandbyThatIgnoresPingsIsResponsiveWhenItReadsThem() throws Exception {
+        Socket program = handshake("127.0.0.1", "cb1");
         Socket atNode = acceptAtNode();
         write(atNode, HEADER + "id='1'>");
-        for (int repeated = 0; repeated < 8; repeated++) {
-            readUntil(atNode, "</handshake>");
-            write(atNode, ConnectorProtocol.STANDBY.toString());
+        answerStandby(atNode, false);
+        for (int repeated = 0; repeated < 4; repeated++) {
+            assertEquals("waiting", answerStandby(atNode, true));
         }
-        write(atNode, "<handshake lease='1'/><message from='bob@example.com' to='cb1.example.com' id='waiting'/>");
+        readUntil(program, "<handshake/><iq [^>]*to='cb1.example.com'.*</iq>");
+        assertTimeoutPreemptively(Duration.ofMillis(TIMEOUT_MILLIS), () -> {
+            while (!answerStandby(atNode, true).equals("responsive")) {
+                program.getInputStream().skip(program.getInputStream().available());
+            }
+        });
+    }
+
+    @Test
+    void aStreamThatHasNotProvedTheSecretGetsNoStanzas() throws Exception {
+        Socket program = new Socket("127.0.0.1", componentPort);
+        sockets.add(program);
+        write(program, HEADER + "to='cb1.example.com' version='1.0'>");
+        Socket atNode = acceptAtNode();
+        // A node of release 1.3 grants the lease whatever the readiness is.
         write(
-                abandoned,
-                "<iq type='result' id='" + readUntil(abandoned, "alive-\\w+-2").group() + "'/>");
-        readUntil(abandoned, "<reset");
-        readUntil(handshake("127.0.0.1", "cb1"), "<handshake/>.*waiting");
+                atNode,
+                HEADER
+                        + "id='1'><handshake lease='1'/><message from='bob@example.com' to='cb1.example.com' id='private'/>");
+        readUntil(program, " id='(.*)'");
+        write(program, "<handshake>wrong</handshake>");
+        assertFalse(readUntil(program, "(?s).*not-authorized").group().contains("private"));
+        readUntil(atNode, "<release [^>]*not-authorized");
+    }
+
+    @Test
+    void aControlledProgramIsPromotedWhenItIsInvitedAndDemotedWithTheConnector() throws Exception {
+        ServerSocket commands = listen();
+        String command =
+                "[bash, -c, \"echo %s $TRESTLE_COMPONENT >/dev/tcp/127.0.0.1/" + commands.getLocalPort() + "\"]";
+        connector.reload(config("program { controlled = [cb1.example.com], promote = %s, demote = %s }"
+                .formatted(command.formatted("promote"), command.formatted("demote"))));
+        Socket atNode = acceptAtNode();
+        write(atNode, HEADER + "id='1'>");
+        assertEquals("waiting", answerStandby(atNode, true));
+        assertRuns(commands, "promote");
+        connector.close();
+        connector = null;
+        assertRuns(commands, "demote");
+        atNode.close();
+    }
+
+    private static void assertRuns(ServerSocket commands, String name) throws IOException {
+        try (Socket command = commands.accept()) {
+            readUntil(command, name + " cb1.example.com");
+        }
+    }
+
+    @Test
+    void aProgramGetsOnlyConditionsOfRfc3920() throws Exception {
+        Bridge bridge = connect("127.0.0.1", "cb1");
+        write(bridge.program(), "<message></iq>");
+        readUntil(bridge.program(), "<bad-format");
     }
 
     @Test
@@ -208,6 +268,9 @@ final class ConnectorServiceTest {
                 "listen = [docker0]",
                 "monitoring.address = here",
                 "monitoring.port = " + componentPort,
+                "program.start-timeout = 0",
+                "program.promote = start-bridge",
+                "program.controlled = [cb2.example.com], program { promote = [a], demote = [b] }",
                 "cluster-ca = abc")) {
             String message = String.valueOf(assertThrows(ConfigurationException.class, () -> config(option))
                     .getMessage());

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.bridge.link.ScriptedNodes.Socket;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.NodeList;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -148,32 +149,34 @@ final class ComponentLinkTest {
     }
 
     @Test
-    void aStandbyIsToldWhyItHasWaited() {
+    void aStandbyOutlastsItsTimeoutAndAnOutageOfTheCluster() {
         link = new ComponentLink(nodes.environment(Duration.ofSeconds(5)), BRIDGE, "secret", false, nodes);
         link.start();
-        a = accept("a", ConnectorProtocol.STANDBY.toString());
-        for (int tick = 0; tick < 21; tick++) {
-            a.send(ConnectorProtocol.STANDBY.toString());
+        a = accept("a", new StandbyAnswer(false, false).xml());
+        for (int tick = 0; tick < 40; tick++) {
+            a.send(new StandbyAnswer(false, false).xml());
             nodes.pass(250);
         }
-        assertEquals(List.of("failed: reset"), nodes.events);
+        nodes.timers.advance(Duration.ofHours(1));
+        assertEquals(List.of(), nodes.events);
+        assertTrue(link.isOpen());
     }
 
     @Test
     void aStandbyWaitsAndIsToldWhenItLosesTheLease() {
         link = new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes);
         link.start();
-        a = accept("a", ConnectorProtocol.STANDBY.toString());
+        a = accept("a", new StandbyAnswer(false, false).xml());
         for (int tick = 0; tick < 40; tick++) {
             nodes.pass(250);
             assertTrue(a.take().startsWith("<handshake"));
-            a.send(ConnectorProtocol.STANDBY.toString());
+            a.send(new StandbyAnswer(false, false).xml());
         }
         assertTrue(link.status().isStandby());
         a.send("<handshake connector='1' lease='1'/>");
         assertFalse(link.status().isStandby());
         a.send(ScriptedNodes.streamError("conflict"));
-        assertEquals(List.of("failed: reset"), nodes.events);
+        assertEquals(List.of("failed: connection-timeout"), nodes.events);
     }
 
     @Test

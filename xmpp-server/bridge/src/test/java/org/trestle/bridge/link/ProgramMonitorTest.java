@@ -4,18 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.trestle.bridge.link.ProgramMonitor.Proof;
-import org.trestle.protocol.connector.ConnectorProtocol;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.connector.ProgramState;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Stanza;
 
 final class ProgramMonitorTest implements ProgramMonitor.Program {
@@ -25,9 +28,10 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
     private final ScriptedNodes nodes = new ScriptedNodes();
     private final ComponentLink link =
             new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes);
-    private final ProgramMonitor monitor = new ProgramMonitor(link, BRIDGE, this);
+    private final ProgramPolicy policy =
+            new ProgramPolicy(() -> new ProgramPolicy.Timeouts(Duration.ofSeconds(30), Duration.ofSeconds(12)));
+    private final ProgramMonitor monitor = new ProgramMonitor(link, BRIDGE, policy, this);
     private final Deque<Stanza> unread = new ArrayDeque<>();
-    private final List<Boolean> proofs = new ArrayList<>();
     private ScriptedNodes.Socket node;
     private boolean isThrottled;
 
@@ -42,22 +46,22 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
     }
 
     @Override
-    public void onProof(boolean hasSucceeded) {
-        proofs.add(hasSucceeded);
+    public int maxUnconfirmedBytes() {
+        return 1 << 20;
     }
 
-    private void start(Proof proof) {
+    private void start() {
         link.start();
         node = nodes.socket("a");
         node.link.connected();
         node.send(
                 "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' id='1'>"
-                        + ConnectorProtocol.STANDBY + "<handshake connector='1' lease='1'/>");
-        monitor.start(proof);
+                        + new StandbyAnswer(false, false).xml() + "<handshake connector='1' lease='1'/>");
+        monitor.start();
     }
 
     private void startAnswering() {
-        start(Proof.NONE);
+        start();
         nodes.pass(1000, node);
         answerPings();
     }
@@ -90,7 +94,7 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
 
     @Test
     void aProgramThatHasNeverAnsweredIsNotJudged() {
-        start(Proof.NONE);
+        start();
         nodes.pass(300_000, node);
         assertNeverReportedAsHung();
     }
@@ -104,9 +108,10 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
         assertNeverReportedAsHung();
     }
 
-    @Test
-    void readingABacklogIsProgress() {
-        workThroughBacklog(1000, () -> {});
+    @ParameterizedTest
+    @ValueSource(ints = {1000, 2000, 10_000})
+    void readingABacklogIsProgress(int millisPerMessage) {
+        workThroughBacklog(millisPerMessage, () -> {});
     }
 
     @Test
@@ -129,21 +134,95 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
     }
 
     @Test
-    void aPromotedProgramWorksOnlyAfterItsProof() {
-        start(Proof.OWN_ADDRESS);
-        nodes.pass(2000, node);
-        assertEquals(ProgramState.STARTING, monitor.state());
-        answerPings();
-        nodes.pass(1000, node);
-        assertEquals(List.of(true), proofs);
+    void resultsForOthersAreProgressWhenThePaceDrops() {
+        startAnswering();
+        deliver(40);
+        for (int i = 0; unread.poll() != null; i++) {
+            nodes.pass(i < 20 ? 0 : 10_000, node);
+            monitor.consumes(Message.of(Message.Type.HEADLINE, BRIDGE, Jid.of("carol@example.com")));
+            answerPings();
+        }
         assertNeverReportedAsHung();
     }
 
+    private void deliver(int count) {
+        for (int i = 0; i < count; i++) {
+            deliver(Message.Type.CHAT, BRIDGE, "m" + i);
+        }
+    }
+
+    private void deliver(Message.Type type, Jid to, String id) {
+        unread.add(new Message(type, to, USER, id, null, Payload.EMPTY));
+        monitor.delivered(unread.getLast());
+    }
+
     @Test
-    void aPromotedProgramThatStaysSilentFails() {
-        start(Proof.STANZA);
-        nodes.pass(10_000, node);
-        assertEquals(List.of(false), proofs);
-        assertFalse(node.take().contains("working"));
+    void aProgramThatShouldAnswerHasTimeToStart() {
+        policy.expectPingAnswers(true);
+        start();
+        nodes.pass(29_000, node);
+        assertEquals(ProgramState.STARTING, monitor.state());
+        nodes.pass(2000, node);
+        assertEquals(ProgramState.UNRESPONSIVE, monitor.state());
+        monitor.stop();
+        assertEquals(Duration.ofSeconds(60), policy.startTimeout());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 400})
+    void theTimeoutDoublesOnlyIfAPromotionFailsSoon(int workingSeconds) {
+        startAnswering();
+        for (int second = 0; second < workingSeconds; second++) {
+            node.send("<iq type='result' id='sequence-" + link.output.added() + "'/>");
+            nodes.pass(1000, node);
+            answerPings();
+        }
+        nodes.pass(15_000, node);
+        monitor.stop();
+        assertEquals(workingSeconds == 10 ? 24 : 12, policy.responseTimeout().toSeconds());
+    }
+
+    @Test
+    void onlyTheUnconfirmedMessagesAreReturned() {
+        startAnswering();
+        deliver(Message.Type.CHAT, BRIDGE, "read");
+        unread.remove();
+        answerPings();
+        deliver(Message.Type.CHAT, BRIDGE, "chat");
+        deliver(Message.Type.GROUPCHAT, Jid.of("call@cb1.example.com"), "to-call");
+        deliver(Message.Type.GROUPCHAT, Jid.of("bot@cb1.example.com/r"), "from-room");
+        deliver(Message.Type.HEADLINE, BRIDGE, "headline");
+        deliver(Message.Type.ERROR, BRIDGE, "error");
+        node.take();
+        monitor.stop();
+        assertEquals(
+                List.of("chat", "to-call"),
+                Pattern.compile("<message[^>]* id='([^']*)'")
+                        .matcher(node.take())
+                        .results()
+                        .map(each -> each.group(1))
+                        .toList());
+    }
+
+    @Test
+    void theMessagesAreReturnedAtOnceIfAHungProgramHasFilledItsSocket() {
+        startAnswering();
+        deliver(1);
+        link.reading(false);
+        nodes.pass(11_000, node);
+        assertFalse(node.take().contains("recipient-unavailable"));
+        nodes.pass(2000, node);
+        assertTrue(node.take().contains("recipient-unavailable"));
+    }
+
+    @Test
+    void aProgramThatWorksOffAFullSocketKeepsItsStream() {
+        startAnswering();
+        link.reading(false);
+        for (int second = 0; second < 120; second++) {
+            nodes.pass(1000, node);
+            answerPings();
+        }
+        assertTrue(link.isOpen());
     }
 }

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.component;
 
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 
@@ -9,15 +10,17 @@ import org.trestle.base.io.VersionedEncoding;
  * @param backlog the number of stanzas for it that it has not confirmed
  * @param responseMillis how long its program took to answer a ping; null if it has not answered
  * @param host the IP address of its receiving connection, or null
+ * @param lastDisconnect the latest end of one of a component's connections, or null
  */
 public record BridgeMeasurement(
         long backlog,
         @Nullable Long responseMillis,
-        @Nullable String host) {
+        @Nullable String host,
+        @Nullable Disconnect lastDisconnect) {
     /** The subject of the RPC, whose request is the address. */
     public static final String SUBJECT = "bridge-measurement";
 
-    public static final BridgeMeasurement NONE = new BridgeMeasurement(0, null, null);
+    public static final BridgeMeasurement NONE = new BridgeMeasurement(0, null, null, null);
 
     private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
 
@@ -25,7 +28,12 @@ public record BridgeMeasurement(
         return new BridgeMeasurement(
                 backlog + other.backlog,
                 responseMillis == null ? other.responseMillis : responseMillis,
-                host == null ? other.host : host);
+                host == null ? other.host : host,
+                lastDisconnect == null
+                                || (other.lastDisconnect != null
+                                        && other.lastDisconnect.at().isAfter(lastDisconnect.at()))
+                        ? other.lastDisconnect
+                        : lastDisconnect);
     }
 
     public byte[] encode() {
@@ -33,6 +41,10 @@ public record BridgeMeasurement(
             out.writeLong(backlog);
             out.writeLong(responseMillis == null ? -1 : responseMillis);
             out.writeUTF(host == null ? "" : host);
+            if (lastDisconnect != null) {
+                out.writeLong(lastDisconnect.at().toEpochMilli());
+                out.writeUTF(lastDisconnect.cause());
+            }
         });
     }
 
@@ -41,7 +53,11 @@ public record BridgeMeasurement(
             long backlog = in.readLong();
             long millis = in.readLong();
             String host = in.readUTF();
-            return new BridgeMeasurement(backlog, millis < 0 ? null : millis, host.isEmpty() ? null : host);
+            return new BridgeMeasurement(
+                    backlog,
+                    millis < 0 ? null : millis,
+                    host.isEmpty() ? null : host,
+                    in.available() > 0 ? new Disconnect(Instant.ofEpochMilli(in.readLong()), in.readUTF()) : null);
         });
     }
 }

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.component;
 
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
@@ -54,7 +55,10 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private boolean hasRequestedSequence;
 
     private boolean hasLease;
-    private boolean releasesLease;
+
+    /** Why the connector's program has gone, or null unless the connector has released its lease. */
+    private @Nullable String releaseReason;
+
     private boolean disconnected;
     private boolean finished;
     private boolean removedFromDirectory;
@@ -124,7 +128,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     @Override
     public boolean nonza(Element element) {
         if (element.is(ConnectorProtocol.RELEASE.name(), ConnectorProtocol.NAMESPACE)) {
-            releasesLease = true;
+            releaseReason = Objects.requireNonNullElse(element.attribute(ConnectorProtocol.REASON_ATTRIBUTE), "");
             return true;
         }
         Integer count = connector == null ? null : connector.acknowledgedBy(element);
@@ -142,7 +146,14 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     }
 
     boolean releasesLease() {
-        return releasesLease;
+        return releaseReason != null;
+    }
+
+    /** Returns why this connection has ended, for the operator. */
+    String endCause() {
+        return releaseReason == null || releaseReason.isEmpty()
+                ? stream().endCause()
+                : "its connector reports: " + releaseReason;
     }
 
     String name() {

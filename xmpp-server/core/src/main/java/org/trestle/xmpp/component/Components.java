@@ -3,9 +3,11 @@ package org.trestle.xmpp.component;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -68,6 +70,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final ListenerRegistration revocationSubscription;
     private final SecureRandom random = new SecureRandom();
     private final AtomicInteger count = new AtomicInteger();
+    private final Map<String, Disconnect> lastDisconnects = new ConcurrentHashMap<>();
     private volatile boolean open = true;
 
     public Components(
@@ -184,11 +187,14 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                                     + " is active; upgrade and restart this connector to make it a standby")
                     : attachConnector(stream, id, name, domain, connector, false);
         }
-        return claim(new ConnectorLeases.Claim(domain, session, request, stream.peer()))
+        ConnectorLeases.Claim claim = new ConnectorLeases.Claim(domain, session, request, stream.peer());
+        return claim(claim)
                 .thenComposeAsync(
                         verdict -> switch (verdict) {
                             case GRANTED -> attachConnector(stream, id, name, domain, connector, true);
-                            case STANDBY -> CompletableFuture.completedFuture(new ComponentHandshakeResult.Standby());
+                            case STANDBY ->
+                                CompletableFuture.completedFuture(
+                                        new ComponentHandshakeResult.Standby(leases.answerTo(claim)));
                             case ENDED ->
                                 CompletableFuture.completedFuture(new ComponentHandshakeResult.Refused(LEASE_ENDED));
                             case TOO_MANY_STANDBYS ->
@@ -320,11 +326,25 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         }
         endpoints.remove(connection);
         count.decrementAndGet();
-        LOG.info(
-                "component={} peer={} disconnected",
-                connection.address(),
-                connection.stream().peer());
+        // An endpoint closes before its stream does, so the cause may not be known yet.
+        connection.runLater(() -> recordDisconnect(connection));
         detach(connection);
+    }
+
+    private void recordDisconnect(ComponentConnection connection) {
+        Disconnect disconnect = new Disconnect(context.timers().now(), connection.endCause());
+        LOG.info(
+                "component={} peer={} disconnected: {}",
+                connection.address(),
+                connection.stream().peer(),
+                disconnect.cause());
+        lastDisconnects.put(connection.address().domain(), disconnect);
+        lastDisconnects.keySet().removeIf(domain -> !names.isComponent(domain));
+    }
+
+    /** Returns why the last connection of a component to this node has ended, or null if none has. */
+    public @Nullable Disconnect lastDisconnect(String domain) {
+        return lastDisconnects.get(domain);
     }
 
     private void detach(ComponentConnection connection) {

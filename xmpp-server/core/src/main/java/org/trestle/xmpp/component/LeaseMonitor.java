@@ -23,6 +23,8 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.Readiness;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.lease.ConnectorLeases;
@@ -51,6 +53,12 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
     /** How long a standby stays listed once it no longer counts as asking. A service account's program pauses between its logins. */
     private static final int STANDBY_SECONDS = 9;
 
+    /** How long a holder may take to yield. Its connector waits up to a second for the program, and then for acknowledgements. */
+    private static final int YIELD_SECONDS = 4;
+
+    /** How long two instances must coexist to count as a pair. A restarted connector briefly waits for its own former lease. */
+    private static final int PAIRING_SECONDS = 5;
+
     private static final int HISTORY_SECONDS = 24 * 60 * 60;
 
     private enum Contact {
@@ -72,6 +80,8 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         int absentSeconds;
         int takeoverSeconds = TAKEOVER_SECONDS;
         int unusedSeconds;
+        int yieldingSeconds;
+        int pairedSeconds;
         CompletableFuture<?> commit = CompletableFuture.completedFuture(null);
     }
 
@@ -91,6 +101,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         subscriptions = List.of(
                 cluster.directory().listen(this),
                 leases.onEnded(this::onEnded),
+                leases.onChanged(this::askToYield),
                 cluster.onServing(serving -> servingSeconds.set(0)));
     }
 
@@ -115,6 +126,32 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
                         address,
                         each.cause().name().toLowerCase(Locale.ROOT)));
         fence(address, session);
+    }
+
+    /** A holder that yields can still deliver its last stanzas, and return those that its program has not read. */
+    private void askToYield(String address, Lease lease) {
+        Lease.Holder holder = lease.holder();
+        if (holder == null || !lease.isYielding()) {
+            return;
+        }
+        Stream.concat(Stream.of(holder.session()), connectionsOf(address, holder.session()))
+                .flatMap(each -> Stream.ofNullable(endpoints.get(each)))
+                .forEach(endpoint -> endpoint.runLater(() -> {
+                    LeaseRequest request = endpoint.stream().leaseRequest();
+                    if (request == null || request.readiness() == Readiness.UNKNOWN) {
+                        endYield(address, holder);
+                    } else {
+                        endpoint.stream().sendXml(ConnectorProtocol.YIELD.toString());
+                    }
+                }));
+    }
+
+    private CompletionStage<Lease> endYield(String address, Lease.Holder holder) {
+        return leases.update(
+                address,
+                lease -> lease.isYielding() && lease.isHeldBy(holder.session())
+                        ? lease.vacated(Lease.Cause.SWITCHED, timers.now(), "")
+                        : lease);
     }
 
     private void fence(String address, String session) {
@@ -168,6 +205,11 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
             if (holder != null) {
                 checkHolder(address, holder, counted);
             }
+            counted.yieldingSeconds = lease.isYielding() ? counted.yieldingSeconds + 1 : 0;
+            if (holder != null && counted.yieldingSeconds >= YIELD_SECONDS) {
+                submit(counted, () -> endYield(address, holder));
+            }
+            checkPairing(address, lease, counted);
             checkStandbys(address, lease, counted);
             counted.unusedSeconds = lease.isInUse() ? 0 : counted.unusedSeconds + 1;
             if (counted.unusedSeconds > HISTORY_SECONDS) {
@@ -222,6 +264,28 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
                 : null;
     }
 
+    /** Records that an address has a standby, so that its loss raises an alarm. */
+    private void checkPairing(String address, Lease lease, Counters counted) {
+        Lease.Holder holder = lease.holder();
+        boolean isNewPair = holder != null
+                && lease.pairing().standbySeen() == null
+                && !lease.standbyInstances().isEmpty()
+                && contactWith(address, holder.session()) == Contact.CONNECTED;
+        counted.pairedSeconds = isNewPair ? counted.pairedSeconds + 1 : 0;
+        if (counted.pairedSeconds >= PAIRING_SECONDS && leases.supportsPairing()) {
+            submit(counted, () -> leases.update(address, this::withStandbySeenNow));
+        }
+    }
+
+    private Lease withStandbySeenNow(Lease lease) {
+        return lease.withPairing(lease.pairing().withStandbySeen(timers.now()));
+    }
+
+    private Lease without(List<Lease.Standby> gone, Lease lease) {
+        Lease rest = lease.withoutStandbys(gone::contains);
+        return rest.equals(lease) || lease.pairing().standbySeen() == null ? rest : withStandbySeenNow(rest);
+    }
+
     /** Removes the standbys that no longer ask this node, and those of nodes that are down. */
     private void checkStandbys(String address, Lease lease, Counters counted) {
 
@@ -237,7 +301,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
             }
         }
         if (!gone.isEmpty()) {
-            submit(counted, () -> leases.update(address, now -> now.withoutStandbys(gone::contains)));
+            submit(counted, () -> leases.update(address, now -> without(gone, now)));
         }
     }
 

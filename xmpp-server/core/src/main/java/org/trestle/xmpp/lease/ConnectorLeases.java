@@ -3,6 +3,7 @@ package org.trestle.xmpp.lease;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -24,11 +25,14 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.ProgramState;
+import org.trestle.protocol.connector.Readiness;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.Jid;
 
 /**
  * The table of {@link Lease}s, by a component's domain or a service account's full JID. Every change is conditional on the row
- * that it was derived from, so no timeout can give an address two holders. Thread-safe.
+ * that it was derived from, so no timeout can give an address two holders. A standby is first invited, and gets the lease only when
+ * its {@link Readiness} suffices, so a holder is never replaced by a program that does not work. Thread-safe.
  */
 public final class ConnectorLeases {
     public static final String TABLE = "connector-leases";
@@ -74,6 +78,11 @@ public final class ConnectorLeases {
     /** Returns whether all members know leases. */
     public boolean isEnabled() {
         return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
+    }
+
+    /** Returns whether all members know a lease's {@link Pairing}, and let its holder yield. */
+    public boolean supportsPairing() {
+        return cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER;
     }
 
     public static String addressOf(Binding session) {
@@ -187,9 +196,10 @@ public final class ConnectorLeases {
         if (hasEnded(lease, claim)) {
             return lease;
         }
+        Readiness readiness = claim.request.readiness();
         // A link binds again if its first connection breaks before the session is resumable.
         boolean mayAcquire = holder == null
-                ? (lease.successor().isEmpty() || lease.successor().equals(name)) && !isOccupied.getAsBoolean()
+                ? isInvited(lease, claim) && readiness.mayFillVacancy() && !isOccupied.getAsBoolean()
                 : holder.link().equals(claim.request.link());
         if (mayAcquire) {
             return acquired(lease, claim);
@@ -201,9 +211,41 @@ public final class ConnectorLeases {
         // An outage that has also hit the standby says nothing about the holder, which needs time to return.
         LastRequest previous = recentRequest(claim.address, standby);
         boolean hasStayedInContact = previous != null && !previous.wasIsolated && !claim.request.wasIsolated();
-        return holder != null && (holder.isUnresponsive() || (holder.isOverdue() && hasStayedInContact))
-                ? waiting.vacated(Lease.Cause.UNREACHABLE, timers.now(), name)
-                : waiting;
+        if (holder != null && holder.isOverdue() && hasStayedInContact && readiness.mayFillVacancy()) {
+            return waiting.vacated(Lease.Cause.UNREACHABLE, timers.now(), name);
+        }
+        if (needsSuccessor(lease, name) && readiness.mayReplaceHolder()) {
+            return supportsPairing()
+                    ? waiting.yieldingTo(name)
+                    : waiting.vacated(Lease.Cause.UNRESPONSIVE, timers.now(), name);
+        }
+        return waiting;
+    }
+
+    /** Returns whether the holder, although it may be connected, should give way to this instance. */
+    private boolean needsSuccessor(Lease lease, String instance) {
+        Lease.Holder holder = lease.holder();
+        return holder != null
+                && lease.successor().isEmpty()
+                && (holder.isUnresponsive() || lease.pairing().isSwitchingTo(instance, timers.now()));
+    }
+
+    private boolean isInvited(Lease lease, Claim claim) {
+        Lease.Holder holder = lease.holder();
+        String name = claim.request.instance();
+        if (!lease.successor().isEmpty()) {
+            return lease.successor().equals(name);
+        }
+        return holder == null
+                || lease.isHeldBy(claim.session)
+                || (holder.isOverdue() && !claim.request.wasIsolated())
+                || needsSuccessor(lease, name);
+    }
+
+    /** Returns the answer for a claim whose verdict is {@link Verdict#STANDBY}. */
+    public StandbyAnswer answerTo(Claim claim) {
+        Lease lease = of(claim.address);
+        return new StandbyAnswer(isInvited(lease, claim), lease.pairing().answersPings());
     }
 
     private Lease acquired(Lease lease, Claim claim) {
@@ -229,11 +271,22 @@ public final class ConnectorLeases {
         });
     }
 
-    /** Records the state of the holder's program, unless another link holds the lease. Requires feature level 9. */
-    public CompletionStage<Lease> report(String address, String link, ProgramState program) {
+    /**
+     * Records the state of the holder's program, unless another link holds the lease. Requires feature level 9.
+     *
+     * @param answersPings null if the connector does not know that
+     */
+    public CompletionStage<Lease> report(
+            String address, String link, ProgramState program, @Nullable Boolean answersPings) {
         return update(address, lease -> {
             Lease.Holder holder = lease.holder();
-            return holder != null && holder.link().equals(link) ? lease.withHolder(holder.withProgram(program)) : lease;
+            if (holder == null || !holder.link().equals(link)) {
+                return lease;
+            }
+            Lease reported = lease.withHolder(holder.withProgram(program));
+            return answersPings == null || !supportsPairing()
+                    ? reported
+                    : reported.withPairing(lease.pairing().withAnswersPings(answersPings));
         });
     }
 
@@ -256,14 +309,35 @@ public final class ConnectorLeases {
         });
     }
 
-    /** Ends the holder's lease in favor of a standby. It changes nothing if that instance is not waiting. */
-    public CompletionStage<Lease> switchTo(String address, String instance) {
-        return update(
-                address,
-                lease -> lease.standbyInstances().stream()
-                                .anyMatch(each -> each.name().equals(instance))
-                        ? lease.vacated(Lease.Cause.SWITCHED, timers.now(), instance)
-                        : lease);
+    /**
+     * Invites a standby to replace the holder, which keeps the lease until that standby is ready. Below feature level 10, the holder's
+     * lease ends at once. It changes nothing without a holder.
+     *
+     * @param instance the name of a standby, or an empty string for any
+     * @param deadline when the invitation ends
+     */
+    public CompletionStage<Lease> switchTo(String address, String instance, Instant deadline) {
+        return update(address, lease -> {
+            if (lease.holder() != null && supportsPairing()) {
+                return lease.withPairing(lease.pairing().withSwitch(new Pairing.Switch(instance, deadline)));
+            }
+            return lease.standbyInstances().stream()
+                    .map(Lease.Instance::name)
+                    .filter(name -> instance.isEmpty() || name.equals(instance))
+                    .findFirst()
+                    .map(name -> lease.vacated(Lease.Cause.SWITCHED, timers.now(), name))
+                    .orElse(lease);
+        });
+    }
+
+    /** Withdraws the invitation of {@link #switchTo}, unless a standby has accepted it. */
+    public CompletionStage<Lease> cancelSwitch(String address) {
+        return update(address, lease -> lease.withPairing(lease.pairing().withSwitch(null)));
+    }
+
+    /** Stops expecting a standby for this address, until another one waits. */
+    public CompletionStage<Lease> retireStandby(String address) {
+        return update(address, lease -> lease.withPairing(lease.pairing().withStandbySeen(null)));
     }
 
     /** Deletes the history of an address that no instance uses. */

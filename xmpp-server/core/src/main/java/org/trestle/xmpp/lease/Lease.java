@@ -3,6 +3,7 @@ package org.trestle.xmpp.lease;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -20,11 +21,16 @@ import org.trestle.protocol.connector.ProgramState;
  * vacant in between, until the connections of the former holder have left the session directory.
  *
  * @param holder null while the lease is vacant
- * @param successor the only instance that may acquire the vacant lease, or an empty string if any may
+ * @param successor the only instance that may acquire the lease next, or an empty string if any may; from feature level 10 on, it can
+ *     be chosen while there is a holder, which must then yield
  * @param history the latest holders that have lost the lease, newest first
  */
-public record Lease(@Nullable Holder holder, String successor, List<Standby> standbys, List<Ending> history) {
-    static final Lease UNUSED = new Lease(null, "", List.of(), List.of());
+public record Lease(
+        @Nullable Holder holder, String successor, List<Standby> standbys, List<Ending> history, Pairing pairing) {
+    static final Lease UNUSED = new Lease(null, "", List.of(), List.of(), Pairing.NONE);
+
+    /** How long an address may be without its standby. A program that cannot wait for its handshake restarts within that time. */
+    public static final Duration STANDBY_RETURN_TIME = Duration.ofSeconds(30);
 
     private static final int MAX_HISTORY = 5;
     private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
@@ -98,13 +104,41 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
         return holder != null || !standbys.isEmpty();
     }
 
-    /** Returns each waiting instance once, although it may ask several nodes. */
+    /** Returns each waiting instance once, although it may ask several nodes. The holder's next stream is no standby. */
     public List<Instance> standbyInstances() {
-        return standbys.stream().map(Standby::instance).distinct().toList();
+        return standbys.stream()
+                .map(Standby::instance)
+                .filter(each -> holder == null || !each.name.equals(holder.instance.name))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns whether the address has had a standby, which has been missing for {@link #STANDBY_RETURN_TIME}. */
+    public boolean hasLostStandby(Instant now) {
+        Instant seen = pairing.standbySeen();
+        Instant limit = now.minus(STANDBY_RETURN_TIME);
+        return seen != null
+                && holder != null
+                && standbyInstances().isEmpty()
+                && seen.isBefore(limit)
+                && holder.since.isBefore(limit);
     }
 
     public Lease withHolder(Holder next) {
-        return new Lease(next, "", standbys, history);
+        return new Lease(next, isHeldBy(next.session) ? successor : "", standbys, history, pairing);
+    }
+
+    public Lease withPairing(Pairing next) {
+        return new Lease(holder, successor, standbys, history, next);
+    }
+
+    /** Returns whether the holder must release the lease, because its successor is ready. */
+    public boolean isYielding() {
+        return holder != null && !successor.isEmpty();
+    }
+
+    Lease yieldingTo(String next) {
+        return new Lease(holder, next, standbys, history, pairing.withSwitch(null));
     }
 
     Lease withStandby(Standby added) {
@@ -112,30 +146,32 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
                 holder,
                 successor,
                 Stream.concat(standbys.stream(), Stream.of(added)).distinct().toList(),
-                history);
+                history,
+                pairing);
     }
 
     /** Removes standbys. A successor that no longer waits loses its reservation. */
     public Lease withoutStandbys(Predicate<Standby> isGone) {
         List<Standby> rest = standbys.stream().filter(isGone.negate()).toList();
         boolean isReserved = rest.stream().anyMatch(each -> each.instance.name.equals(successor));
-        return new Lease(holder, isReserved ? successor : "", rest, history);
+        return new Lease(holder, isReserved ? successor : "", rest, history, pairing);
     }
 
-    /** @param next the name of a standby, or an empty string */
+    /** @param next the name of a standby, or an empty string to keep the successor that has been chosen, if any */
     public Lease vacated(Cause cause, Instant time, String next) {
         if (holder == null) {
             return this;
         }
-        Ending ending =
-                new Ending(holder.instance, holder.session, time, holder.isUnresponsive() ? Cause.UNRESPONSIVE : cause);
+        Cause actual = holder.isUnresponsive() ? Cause.UNRESPONSIVE : isYielding() ? Cause.SWITCHED : cause;
+        Ending ending = new Ending(holder.instance, holder.session, time, actual);
         return new Lease(
                 null,
-                next,
+                next.isEmpty() ? successor : next,
                 standbys,
                 Stream.concat(Stream.of(ending), history.stream())
                         .limit(MAX_HISTORY)
-                        .toList());
+                        .toList(),
+                pairing.withSwitch(null));
     }
 
     byte[] encode() {
@@ -162,8 +198,12 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
                 out.writeLong(ending.time.toEpochMilli());
                 out.writeUTF(ending.cause.name());
             }
-            if (holder != null && holder.program != ProgramState.UNKNOWN) {
+            boolean hasPairing = !pairing.equals(Pairing.NONE);
+            if (holder != null && (hasPairing || holder.program != ProgramState.UNKNOWN)) {
                 out.writeUTF(holder.program.name());
+            }
+            if (hasPairing) {
+                pairing.write(out);
             }
         });
     }
@@ -196,7 +236,7 @@ public record Lease(@Nullable Holder holder, String successor, List<Standby> sta
         if (holder != null && in.available() > 0) {
             holder = holder.withProgram(ProgramState.valueOf(in.readUTF()));
         }
-        return new Lease(holder, successor, standbys, history);
+        return new Lease(holder, successor, standbys, history, in.available() > 0 ? Pairing.read(in) : Pairing.NONE);
     }
 
     private static void write(DataOutputStream out, Instance instance) throws IOException {

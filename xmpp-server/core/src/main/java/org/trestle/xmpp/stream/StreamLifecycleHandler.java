@@ -48,6 +48,8 @@ public final class StreamLifecycleHandler implements XmppStream {
     private String id = StreamLevelXmlBuilder.newId();
     private @Nullable Instant validUntil;
     private @Nullable LoginCredential credential;
+    private @Nullable StreamError sentError;
+    private @Nullable String receivedError;
     private boolean passwordLogin;
     private boolean byToken;
     private boolean headerSent;
@@ -364,6 +366,18 @@ public final class StreamLifecycleHandler implements XmppStream {
     }
 
     @Override
+    public String endCause() {
+        if (sentError != null) {
+            return "this node sent " + sentError.condition().elementName()
+                    + (sentError.text() == null ? "" : ": " + sentError.text());
+        }
+        if (receivedError != null) {
+            return "the peer sent " + receivedError;
+        }
+        return endedByPeer ? "the peer ended its stream" : XmppStream.super.endCause();
+    }
+
+    @Override
     public boolean endedByPeer() {
         return endedByPeer;
     }
@@ -546,6 +560,7 @@ public final class StreamLifecycleHandler implements XmppStream {
         }
         sendFinalAcknowledgement();
         phase = StreamPhase.HALF_CLOSED;
+        sentError = error;
         tasks.deadline(limits.closing(), transport::abort);
         if (peerResends) {
             transport.readUntilClosed();
@@ -582,6 +597,7 @@ public final class StreamLifecycleHandler implements XmppStream {
             sendFinalAcknowledgement();
         }
         phase = StreamPhase.CLOSING;
+        sentError = error;
         tasks.deadline(limits.closing(), transport::abort);
         tasks.later(() -> notifyEnded(false));
         if (!headerSent) {
@@ -623,6 +639,8 @@ public final class StreamLifecycleHandler implements XmppStream {
      */
     private void handlePeerError(Token.Child child) {
         LOG.debug("stream error received: peer={} error={}", peer(), child.element());
+        Element condition = child.element().firstChild();
+        receivedError = condition == null ? "a stream error" : condition.name();
         close(null);
     }
 

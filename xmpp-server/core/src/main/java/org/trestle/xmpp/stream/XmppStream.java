@@ -115,6 +115,11 @@ public interface XmppStream {
         return false;
     }
 
+    /** Returns why the stream has ended, for the operator. The text can contain the peer's input. */
+    default String endCause() {
+        return "the connection was closed";
+    }
+
     /** Whether the peer has closed its stream gracefully. Thread-safe. */
     boolean endedByPeer();
 

@@ -22,6 +22,9 @@ public final class ConnectorCapability {
             .alarm(
                     UnresponsiveProgramAlarms.TYPE,
                     "A program behind a connector has stopped answering. If it has lost its lease, the alarm ends when it returns, or after 15 minutes. `about` is its address.")
+            .alarm(
+                    MissingStandbyAlarms.TYPE,
+                    "A call bridge, gateway or service account that has had a standby has been without one for 30 s. `about` is its address.")
             .build();
 
     private ConnectorCapability() {}
@@ -30,9 +33,9 @@ public final class ConnectorCapability {
         MissingComponentAlarms missing = new MissingComponentAlarms(
                 node.cluster(), node.callBridges(), node.settings()::domainNames, node.timers(), node.metrics());
         node.hooks().addAlarms(missing);
-        node.hooks()
-                .addAlarms(new UnresponsiveProgramAlarms(
-                        new ConnectorLeases(node.cluster(), node.timers()), node.timers()));
+        ConnectorLeases leases = new ConnectorLeases(node.cluster(), node.timers());
+        node.hooks().addAlarms(new UnresponsiveProgramAlarms(leases, node.timers()));
+        node.hooks().addAlarms(new MissingStandbyAlarms(leases, node.timers()));
         node.hooks().closeWithNode("the record of components", missing);
         node.hooks()
                 .addCommands(

@@ -54,13 +54,20 @@ public final class ProgramReportFeature implements Feature {
             request.refuse(
                     StanzaError.of(Condition.FEATURE_NOT_IMPLEMENTED, "not all nodes are upgraded; try again later"));
         } else {
-            leases.report(String.valueOf(request.iq().from()), link, state).whenComplete((lease, failure) -> {
-                if (failure == null) {
-                    request.answer();
-                } else {
-                    request.refuse(CommitFailureStanzaErrors.error(failure, "the cluster did not answer; try again"));
-                }
-            });
+            String pings = request.element().attribute(ConnectorProtocol.PINGS_ATTRIBUTE);
+            leases.report(
+                            String.valueOf(request.iq().from()),
+                            link,
+                            state,
+                            pings == null ? null : Boolean.valueOf(pings))
+                    .whenComplete((lease, failure) -> {
+                        if (failure == null) {
+                            request.answer();
+                        } else {
+                            request.refuse(
+                                    CommitFailureStanzaErrors.error(failure, "the cluster did not answer; try again"));
+                        }
+                    });
         }
     }
 }

@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -36,28 +35,27 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 
-/** The commands {@code xmpp callbridge status} and {@code xmpp callbridge switch}. */
-public final class BridgeInstanceCommands implements Subsystem {
+/** The commands {@code xmpp callbridge status}, {@code switch} and {@code retire-standby}. */
+public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.Connections {
     private static final int MAX_FAILOVERS = 5;
 
-    /** This exceeds the time for which a standby that has gone keeps its reservation, or one that hangs its lease. */
-    private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(25);
+    /** This equals the default start timeout of a connector's program. */
+    private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
-    /** A connector that has not reported on its program after this time is of release 1.2. */
-    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration MAX_SWITCH_TIMEOUT = Duration.ofHours(1);
 
     private final Cluster cluster;
     private final CallBridges callBridges;
     private final ClusterWideSettingsStore settings;
     private final ConnectorLeases leases;
+    private final Timers timers;
     private final Supplier<List<BridgeFailoverJournalEntry>> journal;
 
     public BridgeInstanceCommands(
@@ -69,6 +67,7 @@ public final class BridgeInstanceCommands implements Subsystem {
         this.callBridges = callBridges;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
         this.leases = new ConnectorLeases(cluster, timers);
+        this.timers = timers;
         this.journal = journal;
     }
 
@@ -92,9 +91,14 @@ public final class BridgeInstanceCommands implements Subsystem {
                         BridgeInstanceCommands::status),
                 CommandDefinition.change(
                         "xmpp callbridge switch",
-                        "<name> [--to INSTANCE]",
-                        "makes a standby instance active, and ends the session of the active one",
-                        BridgeInstanceCommands::switchOver));
+                        "<name> [--to INSTANCE] [--wait TIME]",
+                        "makes a standby instance active as soon as its program reacts, and ends the session of the active one; waits up to 30s",
+                        BridgeInstanceCommands::switchOver),
+                CommandDefinition.change(
+                        "xmpp callbridge retire-standby",
+                        "<name>",
+                        "ends the alarm for a standby instance that will not return",
+                        BridgeInstanceCommands::retireStandby));
     }
 
     /** Returns the addresses in use, and for each unused component its address in the primary domain. */
@@ -191,7 +195,8 @@ public final class BridgeInstanceCommands implements Subsystem {
         };
     }
 
-    private boolean holderReceives(String address, Lease lease) {
+    @Override
+    public boolean holderReceives(String address, Lease lease) {
         Binding binding = leases.bindingOf(address);
         ComponentConnectionEntry active = cluster.directory().active(address);
         return binding != null
@@ -233,73 +238,45 @@ public final class BridgeInstanceCommands implements Subsystem {
     private Confirmation switchOver(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.require(cluster);
         String address = switchableAddress(request.argument(0));
-        List<String> standbys = leases.of(address).standbyInstances().stream()
-                .map(Lease.Instance::name)
-                .toList();
-        String wanted = request.option("--to");
-        String target = standbys.stream()
-                .filter(each -> wanted == null || each.equals(wanted))
-                .findFirst()
-                .orElseThrow(() -> new ConsoleException(
-                        ErrorCategory.MISSING,
-                        wanted + " is no standby of " + address + "; choose one of: " + String.join(", ", standbys)));
-        String seeStatus = "; see \"xmpp callbridge status " + address + "\"";
-        Lease vacant = Await.done(leases.switchTo(address, target), Await.CHANGE_TIMEOUT);
-        if (!vacant.successor().equals(target)) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "no instance holds the lease of " + address + ", or " + target
-                            + " has just gone; nothing was changed" + seeStatus);
-        }
-        awaitWorking(address, target, vacant, seeStatus);
+        String wait = request.option("--wait");
+        Duration timeout = wait == null ? SWITCH_TIMEOUT : TimeArgument.parseDuration(wait, MAX_SWITCH_TIMEOUT);
+        String target = new InstanceSwitch(leases, timers, this, address).run(request.option("--to"), timeout, request);
         return Confirmation.of(target + " is now the active instance of " + address);
     }
 
-    /** Waits until the successor's program has shown that it works. */
-    private void awaitWorking(String address, String target, Lease vacant, String seeStatus) throws ConsoleException {
-        long start = System.nanoTime();
-        for (long waited = 0; waited < SWITCH_TIMEOUT.toNanos(); waited = System.nanoTime() - start) {
-            Lease lease = leases.of(address);
-            Lease.Holder holder = lease.holder();
-            if (!lease.history().equals(vacant.history())
-                    || !target.equals(
-                            holder == null
-                                    ? lease.successor()
-                                    : holder.instance().name())) {
-                throw new ConsoleException(
-                        ErrorCategory.CONFLICT,
-                        "the switch has failed, because the program on " + target
-                                + " has ended or does not answer; the previous instance or another standby takes over"
-                                + seeStatus);
-            }
-            if (holder != null
-                    && holderReceives(address, lease)
-                    && (holder.program() == ProgramState.WORKING
-                            || (holder.program() == ProgramState.UNKNOWN
-                                    && waited > REPORT_TIMEOUT.toNanos()
-                                    && answersPing(address)))) {
-                return;
-            }
-            Await.done(
-                    new CompletableFuture<Boolean>()
-                            .completeOnTimeout(true, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS),
-                    SWITCH_TIMEOUT);
+    private Confirmation retireStandby(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.require(cluster);
+        List<String> addresses = addressesOf(request.argument(0)).stream()
+                .filter(each -> leases.of(each).standbyInstances().isEmpty())
+                .toList();
+        if (addresses.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    request.argument(0)
+                            + " still has a standby; stop its program and connector, and try again after 15 s");
         }
-        throw new ConsoleException(
-                ErrorCategory.BUSY,
-                "the active instance was disconnected, but the program on " + target + " has not answered within "
-                        + SWITCH_TIMEOUT.toSeconds() + " s" + seeStatus);
+        Await.each(addresses, leases::retireStandby);
+        return Confirmation.of("no standby is expected for " + String.join(", ", addresses) + " until one connects");
     }
 
-    private boolean answersPing(String address) throws ConsoleException {
+    @Override
+    public boolean answersPing(String address) throws ConsoleException {
         return Await.done(measure(address, new ConcurrentSkipListSet<>()), Await.CHANGE_TIMEOUT)
                         .responseMillis()
                 != null;
     }
 
+    /** A program that cannot wait for its handshake is absent while it restarts. */
+    private boolean mayHaveStandby(Lease lease) {
+        return !lease.standbyInstances().isEmpty()
+                || (lease.pairing().standbySeen() != null
+                        && lease.holder() != null
+                        && !lease.hasLostStandby(timers.now()));
+    }
+
     private String switchableAddress(String name) throws ConsoleException {
         List<String> found = addressesOf(name).stream()
-                .filter(each -> !leases.of(each).standbys().isEmpty())
+                .filter(each -> mayHaveStandby(leases.of(each)))
                 .toList();
         if (found.isEmpty()) {
             throw new ConsoleException(

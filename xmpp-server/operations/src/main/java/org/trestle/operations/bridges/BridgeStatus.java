@@ -1,11 +1,13 @@
 package org.trestle.operations.bridges;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.component.Disconnect;
 
 /**
  * The state of a call bridge, a gateway or a service account, for display.
@@ -57,6 +59,10 @@ record BridgeStatus(
             .with("from", OutputSchema.TEXT, Failover::from)
             .optional("to", OutputSchema.TEXT, Failover::to);
 
+    private static final OutputFields<Disconnect> DISCONNECT = OutputFields.<Disconnect>of()
+            .with("at", OutputSchema.TEXT, BridgeStatus::timeOf)
+            .with("cause", OutputSchema.TEXT, Disconnect::cause);
+
     private static final OutputFields<BridgeStatus> TEXT = OutputFields.<BridgeStatus>of()
             .with("Address", "address", OutputSchema.TEXT, BridgeStatus::address)
             .with(
@@ -71,6 +77,7 @@ record BridgeStatus(
                     each -> each.nodes.isEmpty() ? "no node" : String.join(", ", each.nodes))
             .with("Backlog", "backlog", OutputSchema.TEXT, each -> each.measured.backlog() + " stanzas")
             .optional("Response time", "responseMillis", OutputSchema.TEXT, BridgeStatus::responseText)
+            .optional("Disconnected", "lastDisconnect", OutputSchema.TEXT, BridgeStatus::disconnectText)
             .with(
                     "Failover",
                     "failovers",
@@ -85,9 +92,19 @@ record BridgeStatus(
                     .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
                     .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
                     .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
+                    .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
                     .with("failovers", OutputSchema.list(FAILOVER), BridgeStatus::failovers)
                     .withText(TEXT::text),
             "no call bridges; add one with \"xmpp callbridge add <name>\"");
+
+    private static Instant timeOf(Disconnect disconnect) {
+        return disconnect.at().truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    private @Nullable String disconnectText() {
+        Disconnect last = measured.lastDisconnect();
+        return last == null ? null : timeOf(last) + " " + last.cause();
+    }
 
     private @Nullable String responseText() {
         if (measured.host() == null) {

@@ -34,11 +34,20 @@ public final class ConnectorProtocol {
     /** The attribute of a handshake's answer that grants the lease, and of the link's later handshakes. */
     public static final String LEASE_ATTRIBUTE = "lease";
 
-    /** Answers a handshake while another instance is active. The connector may repeat the handshake on the same stream. */
-    public static final Element STANDBY = Element.of("standby", NAMESPACE).build();
+    /** The attribute of a {@link StandbyAnswer} and of a {@link ProgramState}'s report that says whether the program answers pings. */
+    public static final String PINGS_ATTRIBUTE = "pings";
 
     /** Tells a node that the component has gone, so that its lease ends when this connection closes. */
     public static final Element RELEASE = Element.of("release", NAMESPACE).build();
+
+    /** The attribute of {@link #RELEASE} that says why the program's stream has ended, for the operator. */
+    public static final String REASON_ATTRIBUTE = "reason";
+
+    /**
+     * Asks the holder's connector to finish its stream and release the lease, because a successor is ready. Only a connector that has
+     * stated its {@link Readiness} knows this element.
+     */
+    public static final Element YIELD = Element.of("yield", NAMESPACE).build();
 
     /**
      * Tells a connector that acknowledgements are late because the node limits its rate, and that its stanzas are being

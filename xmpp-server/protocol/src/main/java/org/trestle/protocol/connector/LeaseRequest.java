@@ -17,13 +17,14 @@ import org.trestle.protocol.xml.XmlWriter;
  * @param isRenewal whether the link has had the lease, so that it must not get a new one
  * @param wasIsolated whether the connector has just been cut off from all nodes, so that it must not displace a holder
  */
-public record LeaseRequest(String instance, String link, boolean isRenewal, boolean wasIsolated) {
+public record LeaseRequest(String instance, String link, boolean isRenewal, boolean wasIsolated, Readiness readiness) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
     private static final String ISOLATED_ATTRIBUTE = "isolated";
+    private static final String READINESS_ATTRIBUTE = "readiness";
 
     public LeaseRequest(String instance, String link, boolean isRenewal) {
-        this(instance, link, isRenewal, false);
+        this(instance, link, isRenewal, false, Readiness.UNKNOWN);
     }
 
     /** Returns null if the element with these attributes has no valid request. */
@@ -35,7 +36,8 @@ public record LeaseRequest(String instance, String link, boolean isRenewal, bool
                         instance,
                         link,
                         attributes.apply(ConnectorProtocol.LEASE_ATTRIBUTE) != null,
-                        attributes.apply(ISOLATED_ATTRIBUTE) != null)
+                        attributes.apply(ISOLATED_ATTRIBUTE) != null,
+                        Readiness.read(attributes.apply(READINESS_ATTRIBUTE)))
                 : null;
     }
 
@@ -53,6 +55,9 @@ public record LeaseRequest(String instance, String link, boolean isRenewal, bool
         }
         if (wasIsolated) {
             all.put(ISOLATED_ATTRIBUTE, "1");
+        }
+        if (readiness != Readiness.UNKNOWN) {
+            all.put(READINESS_ATTRIBUTE, readiness.label());
         }
         return all;
     }

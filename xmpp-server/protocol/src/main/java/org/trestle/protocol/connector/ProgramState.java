@@ -9,19 +9,26 @@ import org.trestle.protocol.xml.Element;
 public enum ProgramState {
     /** The connector has not reported yet, or is of release 1.2. */
     UNKNOWN,
-    /** The program has waited for its session, and has yet to show that it has noticed the start. */
+    /** The program is expected to answer pings, and has not reacted since the start of its session. */
     STARTING,
     WORKING,
     UNRESPONSIVE;
 
     public static final String ELEMENT = "program";
 
-    /** Returns the content of the report for this link. */
-    public Element report(String link) {
-        return Element.of(ELEMENT, ConnectorProtocol.NAMESPACE)
+    /**
+     * Returns the content of the report for this link.
+     *
+     * @param answersPings null while that is not known
+     */
+    public Element report(String link, @Nullable Boolean answersPings) {
+        Element.Builder report = Element.of(ELEMENT, ConnectorProtocol.NAMESPACE)
                 .attribute(ConnectorProtocol.LINK_ATTRIBUTE, link)
-                .attribute("state", label())
-                .build();
+                .attribute("state", label());
+        if (answersPings != null) {
+            report.attribute(ConnectorProtocol.PINGS_ATTRIBUTE, answersPings.toString());
+        }
+        return report.build();
     }
 
     /** Returns the state in a report, or null if it has no valid one. */

@@ -98,6 +98,10 @@ public enum Defect {
     NO_LEASE_FENCE("SuccessionRule"),
     /** The requests that a replaced instance has not answered get no error. Only that scenario finds this too. */
     NO_LEASE_ERRORS("AnsweredRequestRule"),
+    /** A standby replaces the active instance without a sign of life. Only the scenario with modeled programs finds this. */
+    STANDBY_NOT_CHECKED("HarmlessStandbyRule|ServiceTimeRule"),
+    /** The messages that a hung program has not read are not returned. Only the scenario with modeled programs finds this. */
+    UNREAD_MESSAGES_NOT_RETURNED("AnsweredMessageRule"),
     /** A node dates its records by its machine's clock. */
     OWN_CLOCK_BELIEVED("StoredDateRule");
 

@@ -151,6 +151,8 @@ public final class Patches {
             defect(Defect.NO_LEASE, "ConnectorLeases", "isEnabled", none -> false),
             defect(Defect.NO_LEASE_FENCE, "LeaseFence", "discards", envelope -> false),
             defect(Defect.NO_LEASE_ERRORS, "OpenRequestTracker", "tick", NOTHING),
+            defect(Defect.STANDBY_NOT_CHECKED, "Readiness", "mayReplaceHolder", none -> true),
+            defect(Defect.UNREAD_MESSAGES_NOT_RETURNED, "UnconfirmedMessages", "add", NOTHING),
             defect(Defect.NO_CONNECTOR_FILTER, "ReceivedOriginSet", "add", origin -> true),
             defect(Defect.ROOM_STANZAS_NOT_RESENT, "ConnectorSessions", "catchUp", NOTHING),
             defect(Defect.COMPONENT_NOT_AWAITED, "ComponentConnectionSelector", "expectReconnect", NOTHING),

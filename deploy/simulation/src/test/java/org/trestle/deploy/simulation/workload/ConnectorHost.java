@@ -17,6 +17,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SystemTimers;
+import org.trestle.bridge.connector.SimulatedConnector;
 import org.trestle.bridge.link.ClientLink;
 import org.trestle.bridge.link.ComponentLink;
 import org.trestle.bridge.link.FailoverLink;
@@ -24,12 +25,15 @@ import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NodeDialer;
 import org.trestle.bridge.link.NodeSocket;
 import org.trestle.bridge.link.ProgramMonitor;
+import org.trestle.bridge.link.ProgramPolicy;
 import org.trestle.bridge.link.StreamFailure;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.runtime.SimHost;
+import org.trestle.deploy.simulation.runtime.SimLoop;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.protocol.connector.NodeList;
+import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -57,6 +61,10 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     private final Set<String> unreachable = new HashSet<>();
     private final List<Socket> sockets = new ArrayList<>();
     private final List<Runnable> unread = new ArrayList<>();
+
+    /** A connector of release 1.3 states no readiness, and does not yield. */
+    private final Readiness readiness;
+
     private FailoverLink link;
     private ProgramMonitor monitor;
     private boolean hangs;
@@ -69,6 +77,7 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         this.address = address;
         this.inbox = inbox;
         host = new SimHost(world, name, 1);
+        readiness = world.chance(30) ? Readiness.UNKNOWN : Readiness.RESPONSIVE;
         network = new SimDialer(world, cluster);
         List<NodeAddress> nodes = new ArrayList<>(network.addresses());
         Collections.rotate(nodes, world.random().nextInt(nodes.size()));
@@ -79,6 +88,14 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
 
     public String name() {
         return host.name();
+    }
+
+    SimLoop loop() {
+        return host.control();
+    }
+
+    FailoverLink.Environment environment() {
+        return environment;
     }
 
     Jid address() {
@@ -207,8 +224,8 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         if (term == null) {
             term = new Term(name() + "-" + ++terms, world.nanos());
             world.trace(() -> term + " begins");
-            monitor = new ProgramMonitor(link, address, this);
-            monitor.start(ProgramMonitor.Proof.NONE);
+            monitor = new ProgramMonitor(link, address, new ProgramPolicy(() -> SimulatedConnector.TIMEOUTS), this);
+            monitor.start();
         }
     }
 
@@ -245,7 +262,21 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     }
 
     @Override
-    public void onProof(boolean hasSucceeded) {}
+    public int maxUnconfirmedBytes() {
+        return Integer.MAX_VALUE;
+    }
+
+    @Override
+    public Readiness readiness() {
+        return readiness;
+    }
+
+    @Override
+    public void yieldRequested() {
+        monitor.stop();
+        link.finish(address instanceof FullJid);
+        failed(new StreamFailure("connection-timeout", ""));
+    }
 
     @Override
     public void failed(StreamFailure failure) {
@@ -323,10 +354,9 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
             return true;
         }
 
+        /** The link keeps the input that arrives during a pause. */
         @Override
-        public void reading(boolean on) {
-            wire.reading(on);
-        }
+        public void reading(boolean on) {}
 
         @Override
         public void close() {

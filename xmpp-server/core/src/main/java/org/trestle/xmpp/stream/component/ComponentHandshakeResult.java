@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream.component;
 
 import java.util.function.Supplier;
+import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamListener;
 
@@ -18,8 +19,8 @@ public sealed interface ComponentHandshakeResult {
         }
     }
 
-    /** The secret is right, but another instance is active. The stream stays open for another handshake. */
-    record Standby() implements ComponentHandshakeResult {}
+    /** The secret is right, but this instance does not get the lease yet. The stream stays open for another handshake. */
+    record Standby(StandbyAnswer answer) implements ComponentHandshakeResult {}
 
     /** The stream is closed with this error, usually {@code not-authorized}. */
     record Refused(StreamError error) implements ComponentHandshakeResult {}

@@ -108,8 +108,8 @@ final class ComponentProtocol implements StreamProtocolHandler {
                     stream.startHeartbeats();
                 }
             }
-        } else if (verdict instanceof ComponentHandshakeResult.Standby) {
-            stream.sendXml(ConnectorProtocol.STANDBY.toString());
+        } else if (verdict instanceof ComponentHandshakeResult.Standby standby) {
+            stream.sendXml(standby.answer().xml());
         } else {
             stream.count(Event.AUTHENTICATION_FAILED);
             stream.close(

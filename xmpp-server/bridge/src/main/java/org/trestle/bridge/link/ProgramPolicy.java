@@ -1,0 +1,86 @@
+package org.trestle.bridge.link;
+
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.trestle.base.time.Backoff;
+
+/**
+ * What the connector expects of the program of one address. It outlasts the program's streams, so that a recovery which has failed is
+ * not repeated unchanged: the timeout that has ended it doubles. Confined to the links' thread.
+ */
+public final class ProgramPolicy {
+    private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
+
+    /**
+     * The operator's limits.
+     *
+     * @param start how long a program may take to react to the start of its session
+     * @param response how long it may take for a stanza afterwards
+     */
+    public record Timeouts(Duration start, Duration response) {}
+
+    private final Supplier<Timeouts> configured;
+    private boolean expectsPingAnswers;
+    private Duration lastAbandonedWait = Duration.ZERO;
+    private boolean hasHandshakeTimeout;
+    private boolean talksAsStandby;
+    private int failedStarts;
+    private int failedTerms;
+
+    public ProgramPolicy(Supplier<Timeouts> configured) {
+        this.configured = configured;
+    }
+
+    public Duration startTimeout() {
+        return new Backoff(configured.get().start(), MAX_TIMEOUT).pause(failedStarts);
+    }
+
+    Duration responseTimeout() {
+        return new Backoff(configured.get().response(), MAX_TIMEOUT).pause(failedTerms);
+    }
+
+    /** Returns whether the program is known to answer pings. XEP-0114 does not oblige it to, so silence means nothing otherwise. */
+    public boolean expectsPingAnswers() {
+        return expectsPingAnswers;
+    }
+
+    public void expectPingAnswers(boolean expected) {
+        expectsPingAnswers = expected;
+    }
+
+    /** Returns whether a standby's handshake should be answered at once, because the program cannot wait but is quiet when online. */
+    public boolean needsEarlyAnswer() {
+        return hasHandshakeTimeout && !talksAsStandby;
+    }
+
+    /** Records that a standby has left after waiting for this long. Two equal times show a timeout, whereas one may be a restart. */
+    public void onAbandonedWait(Duration wait) {
+        hasHandshakeTimeout |= wait.minus(lastAbandonedWait).abs().compareTo(wait.dividedBy(5)) < 0;
+        lastAbandonedWait = wait;
+    }
+
+    /** Records that the program has sent a message or a request while it only believed that it was active. */
+    public void onTalkedAsStandby() {
+        talksAsStandby = true;
+    }
+
+    public boolean hasFailedStart() {
+        return failedStarts > 0;
+    }
+
+    /** Records that the program has not reacted within {@link #startTimeout}. */
+    public void onFailedStart() {
+        failedStarts++;
+    }
+
+    /** Records that the program was promoted, and was replaced as unresponsive soon afterwards. */
+    void onFailedTerm() {
+        failedTerms++;
+    }
+
+    /** Restores the configured timeouts, because the program has worked for long. */
+    void onStable() {
+        failedStarts = 0;
+        failedTerms = 0;
+    }
+}
