@@ -208,7 +208,7 @@ final class BridgePairsIT {
         return CompletableFuture.runAsync(
                 () -> {
                     String answer =
-                            String.valueOf(active.node.tryCommand("xmpp", "callbridge", "switch", program.bridge()));
+                            String.valueOf(active.node.tryCommand("xmpp", "callbridge", "switch", program.bridge(), "--wait", "20s"));
                     assertTrue(answer.contains(expected), answer);
                 },
                 task -> new Thread(task).start());

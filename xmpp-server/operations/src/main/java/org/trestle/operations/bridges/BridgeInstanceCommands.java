@@ -46,8 +46,8 @@ import org.trestle.xmpp.lease.Lease;
 public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.Connections {
     private static final int MAX_FAILOVERS = 5;
 
-    /** This equals the default start timeout of a connector's program. */
-    private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(30);
+    /** This equals the default response timeout of a connector's program. */
+    private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(12);
 
     private static final Duration MAX_SWITCH_TIMEOUT = Duration.ofHours(1);
 
@@ -92,7 +92,7 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
                 CommandDefinition.change(
                         "xmpp callbridge switch",
                         "<name> [--to INSTANCE] [--wait TIME]",
-                        "makes a standby instance active as soon as its program reacts, and ends the session of the active one; waits up to 30s",
+                        "makes a standby instance active as soon as its program reacts, and ends the session of the active one; waits up to 12s",
                         BridgeInstanceCommands::switchOver),
                 CommandDefinition.change(
                         "xmpp callbridge retire-standby",
