@@ -8,11 +8,11 @@ import {forAdmins, identifier, time} from './ui/layout.js';
 import {pagedList, slice} from './ui/paged-list.js';
 import {recordTable, rowAction} from './ui/table.js';
 
-/** @typedef {{instance?: string, host: string, role: 'active' | 'standby' | 'unreachable'}} Instance */
+/** @typedef {{instance?: string, host: string, role: 'active' | 'standby' | 'starting' | 'unresponsive' | 'unreachable'}} Instance */
 /** @typedef {{at: string, cause: string, from: string, to?: string}} Failover */
 /** @typedef {{address: string, instances: Instance[], backlog: number, responseMillis?: number, failovers: Failover[]}} BridgeStatus */
 
-const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', unreachable: 'stop'});
+const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 'rest', unresponsive: 'stop', unreachable: 'stop'});
 
 /** @param {AbortSignal} signal */
 export function instanceList(signal) {
