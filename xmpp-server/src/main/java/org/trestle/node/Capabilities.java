@@ -199,7 +199,7 @@ public final class Capabilities {
             commands(ReachCommands::definitions, (node, core) -> new ReachCommands(node.cluster(), node.settings())),
             commands(
                     MucServiceCommands::definitions,
-                    (node, core) -> new MucServiceCommands(node.cluster(), node.callBridges(), node.settings())),
+                    (node, core) -> new MucServiceCommands(node.cluster(), node.settings())),
             commands(
                     RoomAdminCommands::definitions,
                     (node, core) -> new RoomAdminCommands(node.cluster(), core.store::storedDataOf)),

@@ -172,6 +172,7 @@ final class DialoguesTest {
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "the two other nodes were restored and have served" -> node.machines.restoreOthers();
+            case "every node supports full addresses of components" -> node.level = Cluster.LEVEL_ORDERED_HANDOVER;
             case "every node supports the handover" -> node.level = Cluster.LEVEL_FENCED_DELIVERY;
             case "both sites have taken over" -> node.machines.takeOverTwice(node.sites);
             case "a clone of the second node runs" -> node.machines.cloneSecond();

@@ -338,4 +338,36 @@ final class SettingsFileTest {
             assertEquals(bytes, ByteSizeFormat.parse(typed, ByteSizeFormat.formatExactly(bytes)), typed);
         }
     }
+
+    @Test
+    void componentsWithFullAddressesAreCheckedAndSurviveAnExport() throws IOException {
+        String domains =
+                "domain = chat.example.org\ndomains.\"example.net\" {}\ncomponents.sms.secret { file = secret }\n";
+        String entry = "components.\"%s\".secret { file = secret }\n";
+        assertTrue(refusal(domains + entry.formatted("irc.example.org")).contains("finish the upgrade"));
+        fake.level = Cluster.LEVEL_ORDERED_HANDOVER;
+        String cases = """
+                rooms.sms | "rooms.sms.chat.example.org"
+                news.chat.example.org | write this name as news
+                irc.example.com | neither below nor beside
+                conference.example.net | MUC service
+                sms.example.net | share an address with sms
+                """;
+        for (String each : cases.lines().toList()) {
+            String[] parts = each.split(" \\| ");
+            String shown = refusal(domains + entry.formatted(parts[0]));
+            assertTrue(shown.contains(parts[1]), each + "\n" + shown);
+        }
+
+        String file = domains + entry.formatted("irc.example.org") + entry.formatted("rooms.sms.example.net")
+                + "call-bridges.\"cb1.example.org\" { secret { file = secret }, manages-users = true }\n";
+        operator.apply(node, file, "");
+        long applied = logIndex();
+        operator.apply(node, file, "");
+        assertEquals(applied, logIndex());
+        String export = operator.run(node, "settings export");
+        for (String name : List.of("irc.example.org", "rooms.sms.example.net", "cb1.example.org")) {
+            assertTrue(export.contains("\"" + name + "\" {"), export);
+        }
+    }
 }

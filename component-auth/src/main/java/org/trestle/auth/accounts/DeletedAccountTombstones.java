@@ -9,7 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
@@ -113,6 +115,24 @@ public final class DeletedAccountTombstones {
     }
 
     /**
+     * Commits the change that creates a call bridge or gateway. It first removes the rights of each deleted one that had one
+     * of its addresses, whether under the same name or not.
+     */
+    public CompletionStage<Tables.Outcome> commitComponent(Change.Builder creation, String name) {
+        List<String> domains = tables.rows(DOMAINS).stream().map(Row::key).toList();
+        List<String> names = Stream.concat(
+                        ComponentAddresses.all(name, domains).stream(),
+                        Stream.ofNullable(ComponentAddresses.nameOf(name, any -> false, domains::contains)))
+                .filter(other -> !other.equals(name))
+                .toList();
+        requireClean(creation, name);
+        names.forEach(other -> requireClean(creation, other));
+        Change change = creation.build();
+        Stream<String> deleted = names.stream().filter(other -> tables.get(TABLE, other) != null);
+        return prepare(Stream.concat(Stream.of(name), deleted).toList()).thenCompose(clean -> tables.commit(change));
+    }
+
+    /**
      * Cleans up before accounts or call bridges with these names are created. Deleted accounts or call bridges with the
      * same names may have left rights behind, such as room affiliations. The stage completes when those rights have
      * been removed.
@@ -158,7 +178,7 @@ public final class DeletedAccountTombstones {
         }
         Set<String> batch = Set.copyOf(names);
         Predicate<String> deleted = jid -> {
-            String name = batch.contains(jid) ? jid : callBridgeOf(jid, batch::contains);
+            String name = jid.contains("@") && batch.contains(jid) ? jid : callBridgeOf(jid, batch::contains);
             // A rollback that turns a call bridge into a gateway, or back, leaves a tombstone for a name that still
             // exists.
             return name != null
@@ -204,16 +224,16 @@ public final class DeletedAccountTombstones {
 
     /**
      * Returns the call bridge among {@code candidates} that owns a JID, or null. A call bridge {@code cb1} owns every
-     * JID at {@code cb1.<domain>}, unless the server itself serves that domain.
+     * JID at {@code cb1.<domain>}, unless the server itself serves that domain, or it is the name of another component.
      */
     private @Nullable String callBridgeOf(String jid, Predicate<String> candidates) {
         String domain = jid.substring(jid.indexOf('@') + 1);
-        int dot = domain.indexOf('.');
-        return dot > 0
-                        && candidates.test(domain.substring(0, dot))
+        String name = ComponentAddresses.presumedNameOf(domain, each -> exists(each) || candidates.test(each));
+        return ComponentAddresses.isFullAddress(domain)
+                        && candidates.test(name)
                         && tables.get(DOMAINS, domain) == null
                         && tables.get(ReplicatedAccountStore.TABLE, jid) == null
-                ? domain.substring(0, dot)
+                ? name
                 : null;
     }
 
@@ -227,7 +247,7 @@ public final class DeletedAccountTombstones {
         if (tables.get(DOMAINS, domain) != null) {
             return at > 0 && !exists(jid) && !AnonymousUsernames.matchesFormat(jid.substring(0, at));
         }
-        return tables.get(DOMAINS, domain.substring(domain.indexOf('.') + 1)) != null
-                && callBridgeOf(jid, name -> !exists(name)) != null;
+        String name = ComponentAddresses.nameOf(domain, this::exists, each -> tables.get(DOMAINS, each) != null);
+        return name != null && !exists(name) && tables.get(ReplicatedAccountStore.TABLE, jid) == null;
     }
 }

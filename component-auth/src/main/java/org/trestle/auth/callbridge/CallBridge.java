@@ -3,7 +3,7 @@ package org.trestle.auth.callbridge;
 /**
  * A call bridge that may connect.
  *
- * @param name lower case, without a domain part
+ * @param name a label or a full address, in lower case
  * @param secret the shared secret with which it authenticates
  */
 public record CallBridge(String name, Secret secret) {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
 
 /**
- * The cluster's call bridges, each with a name and a secret that all nodes share. Names have no domain part
- * ({@code cb1}, not {@code cb1.example.com}) and are case-insensitive. Stages fail with {@link CallBridgeException} or
+ * The cluster's call bridges, each with a name and a secret that all nodes share. A name is a label
+ * such as {@code cb1}, or a full address; see {@link org.trestle.base.address.ComponentAddresses}. Names are case-insensitive. Stages fail with {@link CallBridgeException} or
  * {@link org.trestle.cluster.api.ClusterUnavailableException}. Thread-safe.
  */
 public interface CallBridges {
@@ -25,11 +25,14 @@ public interface CallBridges {
                 .toList();
     }
 
+    /** Returns whether a call bridge or a gateway has this lower-case name. Cheap enough to be called for every stanza. */
+    boolean isComponent(String name);
+
     /**
      * Checks a handshake (XEP-0114 section 3): {@code digestHex} must be the hexadecimal SHA-1 of the stream ID
      * followed by the secret. Reads only the local replica and does not block.
      *
-     * @param name the call bridge's name without a domain part
+     * @param name the name of the call bridge or gateway
      */
     HandshakeResult check(String name, String streamId, String digestHex);
 
@@ -75,4 +78,7 @@ public interface CallBridges {
      * can be closed. The listener runs on the apply thread and must not block.
      */
     ListenerRegistration onRevoked(Consumer<String> listener);
+
+    /** Runs the listener after a call bridge or gateway was added. It runs on the apply thread and must not block. */
+    ListenerRegistration onAdded(Runnable listener);
 }

@@ -9,7 +9,7 @@ import java.util.Set;
  * A component (XEP-0114) that is not a call bridge, such as a gateway to another network or a bot. Its contacts are treated
  * like users, and it learns nothing about calls.
  *
- * @param name lower case, without a domain part
+ * @param name a label or a full address, in lower case
  * @param federated whether users of other servers may reach it
  */
 public record Gateway(String name, Secret secret, Set<GatewayPrivilege> privileges, boolean federated) {

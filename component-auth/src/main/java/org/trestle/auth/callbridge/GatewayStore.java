@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
@@ -32,6 +33,7 @@ public final class GatewayStore {
     /** A refused handshake is tested against every secret, so the number of gateways is bounded. */
     public static final int MAX_GATEWAYS = 200;
 
+    private static final String DOMAINS = "domains";
     private static final Logger LOG = LoggerFactory.getLogger(GatewayStore.class);
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
@@ -68,6 +70,23 @@ public final class GatewayStore {
         return decode(tables.get(TABLE, name.toLowerCase(Locale.ROOT)));
     }
 
+    /** Returns whether a gateway or a call bridge has this lower-case name. */
+    public static boolean isComponent(Tables tables, String name) {
+        return tables.get(TABLE, name) != null || tables.get(ReplicatedCallBridgeStore.TABLE, name) != null;
+    }
+
+    /** Applies {@link ComponentAddresses#nameOf} to the components and the domains in these tables. */
+    public static @Nullable String componentAt(Tables tables, String address) {
+        return ComponentAddresses.nameOf(
+                address, name -> isComponent(tables, name), domain -> tables.get(DOMAINS, domain) != null);
+    }
+
+    /** Returns the gateway that has this address, or null. */
+    public static @Nullable Gateway at(Tables tables, String address) {
+        String name = componentAt(tables, address);
+        return name == null ? null : find(tables, name);
+    }
+
     /** Adds a gateway without privileges. Fails if a gateway or a call bridge has the name. */
     public CompletionStage<Gateway> add(String name, Secret secret) {
         String key = name.toLowerCase(Locale.ROOT);
@@ -82,10 +101,8 @@ public final class GatewayStore {
         Change.Builder change = Change.of()
                 .put(TABLE, key, encode(gateway), Change.ABSENT)
                 .delete(ReplicatedCallBridgeStore.TABLE, key, Change.ABSENT);
-        Change creation = DeletedAccountTombstones.requireClean(change, key).build();
         return deletedNames
-                .prepare(List.of(key))
-                .thenCompose(clean -> tables.commit(creation))
+                .commitComponent(change, key)
                 .thenCompose(outcome -> outcome.applied() ? CompletableFuture.completedFuture(gateway) : taken(key));
     }
 

@@ -11,10 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.crypto.Digests;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.UnreadableDataException;
@@ -40,6 +42,11 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int NAME_LIMIT = 63;
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]*[a-z0-9])?");
+    private static final int MAX_ADDRESS_CHARS = 253;
+
+    /** The labels after the first are those of a domain, which may be internationalized. */
+    private static final Pattern ADDRESS = Pattern.compile(NAME.pattern() + "(\\.[\\p{L}\\p{M}\\p{N}_-]{1,63})+");
+
     private static final int SHA1_HEX_DIGITS = 40;
 
     private final Tables tables;
@@ -68,8 +75,13 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     }
 
     @Override
+    public boolean isComponent(String name) {
+        return GatewayStore.isComponent(tables, name);
+    }
+
+    @Override
     public HandshakeResult check(String name, String streamId, String digestHex) {
-        String requestedName = shortened(name).toLowerCase(Locale.ROOT);
+        String requestedName = name.toLowerCase(Locale.ROOT);
         byte[] digest = digest(digestHex);
         Gateway gateway = gateways.find(requestedName);
         CallBridge known = gateway == null ? find(requestedName) : credentialsOf(gateway);
@@ -78,7 +90,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         }
         CallBridge owner = ownerOf(streamId, digest);
         if (known == null) {
-            return new HandshakeResult.Unknown(requestedName, owner == null ? null : owner.name());
+            return new HandshakeResult.Unknown(shortened(requestedName), owner == null ? null : owner.name());
         }
         return new HandshakeResult.WrongSecret(
                 known.name(),
@@ -195,6 +207,18 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         };
     }
 
+    @Override
+    public ListenerRegistration onAdded(Runnable listener) {
+        List<ListenerRegistration> watches = Stream.of(TABLE, GatewayStore.TABLE)
+                .map(table -> tables.watch(table, (before, after) -> {
+                    if (before == null) {
+                        listener.run();
+                    }
+                }))
+                .toList();
+        return () -> watches.forEach(ListenerRegistration::close);
+    }
+
     private CompletionStage<CallBridge> write(String name, Secret secret, boolean sameIsFine) {
         String key = name.toLowerCase(Locale.ROOT);
         String problem = nameProblem("call bridge", name);
@@ -204,15 +228,11 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         if (!tables.hasFewerRows(TABLE, MAX_CALL_BRIDGES) && tables.get(TABLE, key) == null) {
             return full();
         }
-        Change change = DeletedAccountTombstones.requireClean(
-                        Change.of()
-                                .put(TABLE, key, encoded(secret), Change.ABSENT)
-                                .delete(GatewayStore.TABLE, key, Change.ABSENT),
-                        key)
-                .build();
+        Change.Builder change = Change.of()
+                .put(TABLE, key, encoded(secret), Change.ABSENT)
+                .delete(GatewayStore.TABLE, key, Change.ABSENT);
         return deletedNames
-                .prepare(List.of(key))
-                .thenCompose(clean -> tables.commit(change))
+                .commitComponent(change, key)
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.completedFuture(new CallBridge(key, secret))
                         : alreadyThere(key, secret, sameIsFine));
@@ -267,16 +287,16 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     /** Returns why a call bridge or a gateway cannot have this name, or null if it can. */
     static @Nullable String nameProblem(String kind, String name) {
         String key = name.toLowerCase(Locale.ROOT);
-        if (key.length() <= NAME_LIMIT && NAME.matcher(key).matches()) {
+        if (ComponentAddresses.label(key).length() <= NAME_LIMIT
+                && key.length() <= MAX_ADDRESS_CHARS
+                && (ComponentAddresses.isFullAddress(key) ? ADDRESS : NAME)
+                        .matcher(key)
+                        .matches()) {
             return null;
         }
-        int dot = name.indexOf('.');
-        if (dot > 0) {
-            return "a " + kind + "'s name has no domain part: \"" + shortened(name.substring(0, dot)) + "\", not \""
-                    + shortened(name) + "\"";
-        }
         return "\"" + shortened(name) + "\" cannot be a " + kind + "'s name: use 1 to " + NAME_LIMIT
-                + " letters, digits, hyphens and underscores, with a letter or digit at both ends";
+                + " letters, digits, hyphens and underscores, with a letter or digit at both ends"
+                + (ComponentAddresses.isFullAddress(key) ? ", followed by a domain" : "");
     }
 
     static byte[] encoded(Secret secret) {

@@ -142,11 +142,25 @@ final class ReplicatedCallBridgeStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "cb1.example.com", "a b", "-a", "a-", "a@b", "a/b", "\u00e9", "a\n", "."})
-    void aNameWithADomainOrSpecialCharactersIsRefused(String name) throws Exception {
+    @ValueSource(
+            strings = {
+                "",
+                "cb1..com",
+                "cb1.",
+                "a@cb1.example.com",
+                "a b",
+                "-a",
+                "a-",
+                "a@b",
+                "a/b",
+                "\u00e9",
+                "a\n",
+                "."
+            })
+    void aNameWithAnEmptyLabelOrSpecialCharactersIsRefused(String name) throws Exception {
         String reason = refused(bridges.add(name));
         assertFalse(reason.contains("\n"));
-        assertTrue(name.indexOf('.') <= 0 || reason.contains("no domain part: \"cb1\""), reason);
+        assertTrue(reason.contains("cannot be a call bridge's name"), reason);
         assertTrue(tables.rows("callbridges").isEmpty());
     }
 

@@ -24,7 +24,7 @@ import {recordTable, rowAction} from './ui/table.js';
  */
 
 /** @param {Bridge} bridge */
-const address = ({callbridge, domain}) => (domain ? `${callbridge}.${domain}` : callbridge);
+const address = ({callbridge, domain}) => (domain && !callbridge.includes('.') ? `${callbridge}.${domain}` : callbridge);
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {

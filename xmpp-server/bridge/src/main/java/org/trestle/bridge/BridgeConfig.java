@@ -13,6 +13,7 @@ import org.trestle.runtime.config.Options;
  * The {@code trestle.bridge} options. A node ignores them, so the domain and the secret are null unless they are set.
  *
  * @param domain the bridge's component domain
+ * @param serverDomain the served domain for the bridge's TLS connections, or null for the parent of its own
  * @param janus the Janus program
  * @param participants the maximum number of participants in a call through Janus
  * @param data the directory for generated files, or null for the default
@@ -20,6 +21,7 @@ import org.trestle.runtime.config.Options;
  */
 public record BridgeConfig(
         @Nullable String domain,
+        @Nullable String serverDomain,
         @Nullable String secret,
         KnownNodes.Configured nodes,
         MediaChoice media,
@@ -48,6 +50,7 @@ public record BridgeConfig(
     public static BridgeConfig read(Options options) throws ConfigurationException {
         return new BridgeConfig(
                 domain(options),
+                serverDomain(options),
                 options.textOrNull("trestle.bridge.secret"),
                 NodeOptionsReader.read(options, "trestle.bridge.", List.of()),
                 options.choice("trestle.bridge.media", MediaChoice.class),
@@ -67,6 +70,15 @@ public record BridgeConfig(
             throw options.invalid("trestle.bridge.domain", DOMAIN + wrong.getMessage());
         }
         throw options.invalid("trestle.bridge.domain", DOMAIN);
+    }
+
+    private static @Nullable String serverDomain(Options options) throws ConfigurationException {
+        String text = options.textOrNull("trestle.bridge.server-domain");
+        try {
+            return text == null ? null : DomainName.of(text);
+        } catch (IllegalArgumentException wrong) {
+            throw options.invalid("trestle.bridge.server-domain", "a domain such as example.com" + wrong.getMessage());
+        }
     }
 
     /** Omits the secret. */

@@ -18,6 +18,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.policy.LocalDomains;
 
 /**
  * Sends the server's own IQ requests to components and service accounts, and matches the responses. A response arrives at the
@@ -39,10 +40,12 @@ final class ComponentIqRequester {
 
     private final StanzaRouter router;
     private final Timers timers;
+    private final LocalDomains domains;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, PendingRequest> pending = new ConcurrentHashMap<>();
 
-    ComponentIqRequester(StanzaRouter router, Timers timers) {
+    ComponentIqRequester(StanzaRouter router, LocalDomains domains, Timers timers) {
+        this.domains = domains;
         this.router = router;
         this.timers = timers;
     }
@@ -75,7 +78,7 @@ final class ComponentIqRequester {
         random.nextBytes(bytes);
         String id = PREFIX + "-" + HexFormat.of().formatHex(bytes);
         String domain = peer.domain();
-        DomainJid server = DomainJid.of(peer instanceof FullJid ? domain : domain.substring(domain.indexOf('.') + 1));
+        DomainJid server = DomainJid.of(peer instanceof FullJid ? domain : domains.serverOf(domain));
         CompletableFuture<Iq> answer = new CompletableFuture<>();
         pending.put(id, new PendingRequest(peer, answer));
         Timers.Timer timeout = timers.after(

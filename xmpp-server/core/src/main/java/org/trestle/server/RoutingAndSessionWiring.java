@@ -222,7 +222,7 @@ final class RoutingAndSessionWiring {
         replicas.store = replicator.replicas();
 
         router.receiveFrames(replicator::receive);
-        requests = new ComponentIqRequester(router, timers);
+        requests = new ComponentIqRequester(router, domains, timers);
         features.iqResponses(
                 ComponentIqRequester.PREFIX, AccessRule.REGISTERED.costing(RequestCost.MEMORY), requests::onResponse);
         context = new EndpointContext(

@@ -23,6 +23,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.GatewayPrivilege;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.auth.callbridge.Secret;
+import org.trestle.cluster.api.Change;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -33,6 +34,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.runtime.pki.TestCa.CertificateSpec;
+import org.trestle.xmpp.policy.LocalDomains;
 
 /** Tests components that are not call bridges, and their privileges (XEP-0356). */
 final class GatewayTest extends ArchiveFixture {
@@ -49,6 +51,11 @@ final class GatewayTest extends ArchiveFixture {
 
     @BeforeEach
     void connectGateway() throws Exception {
+        await(cluster.node(0)
+                .tables()
+                .commit(Change.of()
+                        .put(LocalDomains.TABLE, TestCluster.DOMAIN, new byte[0])
+                        .build()));
         gateways = cluster.node(0).callBridges.gateways();
         await(gateways.add("sms", Secret.of("secret-of-sms")));
         cluster.settle();

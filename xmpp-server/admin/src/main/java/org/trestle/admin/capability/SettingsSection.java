@@ -120,6 +120,9 @@ public final class SettingsSection<T> {
         /** Returns whether the file or the cluster has an entry that stays. */
         boolean exists(String section, String name);
 
+        /** Returns the names of the entries that the file itself has in a section. */
+        List<String> declaredNames(String section);
+
         /** Refuses an item that the file has in more than one of these lists. */
         void requireDisjoint(String... fields) throws ConsoleException;
 

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
@@ -45,7 +46,7 @@ public final class ClusterWideSettingsStore {
         return setting.set(tables, value);
     }
 
-    /** Returns the primary domain, of which call bridges are subdomains, or null if it is not set. */
+    /** Returns the primary domain, or null if it is not set. */
     public @Nullable String domain() {
         return get(ClusterWideSetting.DOMAIN);
     }
@@ -89,6 +90,11 @@ public final class ClusterWideSettingsStore {
     /** Returns the sorted names of all served domains. */
     public List<String> domainNames() {
         return tables.rows(LocalDomains.TABLE).stream().map(Row::key).toList();
+    }
+
+    /** See {@link ComponentAddresses#serverOf}. */
+    public String serverOf(String component) {
+        return ComponentAddresses.serverOf(component, domainNames(), domain());
     }
 
     /** Returns whether the domain allows anonymous login (XEP-0175). */

@@ -110,7 +110,7 @@ public final class CallStanzaHandler {
             return;
         }
         boolean fromServer =
-                from.local() == null && calls.link.domain().domain().endsWith("." + from.domain());
+                from.local() == null && from.domain().equals(calls.link.server().domain());
         if (!fromServer && !limits.admitsStanza(from, 1)) {
             return;
         }

@@ -3,7 +3,6 @@ package org.trestle.bridge.call;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
@@ -17,10 +16,8 @@ final class OperatorRequestHandler {
 
     /** Applies a request. Returns why it is refused, or null. */
     static @Nullable StanzaError handle(CallRegistry calls, Jid from, Element request) {
-        // Only the immediate parent is certain to be a domain of this server. A higher one may belong to another
-        // server.
-        String own = calls.link.domain().domain();
-        if (!from.equals(DomainJid.of(own.substring(own.indexOf('.') + 1)))) {
+        // Any other domain may belong to another server, even the parent of the bridge's own.
+        if (!from.equals(calls.link.server())) {
             return StanzaError.of(Condition.FORBIDDEN, "only the server may send this request");
         }
         HostedCall call = calls.find(request.attribute("call"));

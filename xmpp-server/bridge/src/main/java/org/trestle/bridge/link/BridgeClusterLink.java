@@ -2,6 +2,7 @@ package org.trestle.bridge.link;
 
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -15,6 +16,11 @@ import org.trestle.protocol.xml.Element;
 public interface BridgeClusterLink {
     /** Returns the bridge's own domain. */
     DomainJid domain();
+
+    /** Returns the served domain from which the server sends its own requests. */
+    default DomainJid server() {
+        return DomainJid.of(ComponentAddresses.parent(domain().domain()));
+    }
 
     /** Returns the bridge's site label, or null if it has none. */
     default @Nullable String site() {

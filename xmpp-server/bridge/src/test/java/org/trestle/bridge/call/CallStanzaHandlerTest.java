@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.bridge.call.ScriptedCall.NS;
 import static org.trestle.bridge.call.ScriptedCall.condition;
 
+import org.trestle.protocol.jid.DomainJid;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -344,4 +345,16 @@ final class CallStanzaHandlerTest {
                 .anyMatch(each ->
                         ScriptedCall.route(each).equals("bob to owner") && "unavailable".equals(each.typeText())));
     }
+
+@Test
+void aBridgeBesideItsServerTakesNoOrdersFromItsParentDomain() {
+ScriptedCall beside = new ScriptedCall();
+beside.server = DomainJid.of("chat.example.com");
+beside.join("ann");
+Element control = Element.parse("<control" + NS + " call='call' nickname='nobody' action='mute'/>");
+Jid bridge = Jid.of("cb1.example.com");
+
+assertEquals("forbidden", condition(beside.receive(Iq.of(Iq.Type.SET, Jid.of("example.com"), bridge, "1", control))));
+assertEquals("item-not-found", condition(beside.receive(Iq.of(Iq.Type.SET, beside.server, bridge, "2", control))));
+}
 }

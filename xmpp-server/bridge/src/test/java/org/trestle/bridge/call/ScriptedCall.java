@@ -38,6 +38,7 @@ final class ScriptedCall implements BridgeClusterLink {
     boolean claimed = true;
     boolean waitingRoom;
     long backlogBytes;
+DomainJid server = DomainJid.of("example.com");
 
     /** Whether the node runs a release that knows neither seats nor {@code <state/>}. */
     boolean olderNode;
@@ -143,7 +144,12 @@ final class ScriptedCall implements BridgeClusterLink {
         return List.copyOf(sent);
     }
 
-    List<Stanza> receive(Stanza stanza) {
+    @Override
+public DomainJid server() {
+return server;
+}
+
+List<Stanza> receive(Stanza stanza) {
         sent.clear();
         handler.handle(stanza);
         return List.copyOf(sent);

@@ -6,6 +6,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -25,6 +27,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
     private final ListenerRegistration subscription;
     private volatile Set<String> domains = Set.of();
     private volatile Consumer<String> removalListener = domain -> {};
+    private volatile Runnable changeListener = () -> {};
 
     public LocalDomains(Tables tables, Supplier<? extends Collection<String>> configured) {
         this.tables = tables;
@@ -38,6 +41,11 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
         removalListener = listener;
     }
 
+    /** Sets the listener for every change of the domains. It is called on the thread that applies the log. */
+    public void onChanged(Runnable listener) {
+        changeListener = listener;
+    }
+
     /** Reads the configuration and the table again. The lock keeps an older reading from replacing a newer one. */
     public void refresh() {
         Set<String> removed;
@@ -47,6 +55,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
             removed.removeAll(domains);
         }
         removed.forEach(removalListener);
+        changeListener.run();
     }
 
     private Set<String> read() {
@@ -68,6 +77,17 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
     /** Returns all local domains, in no particular order. */
     public Set<String> all() {
         return domains;
+    }
+
+    /** Returns the primary domain, or the first one if none is set. Returns null if no domain is served. */
+    public @Nullable String primary() {
+        String primary = ClusterWideSetting.DOMAIN.get(tables);
+        return primary != null ? primary : domains.stream().sorted().findFirst().orElse(null);
+    }
+
+    /** See {@link ComponentAddresses#serverOf}. */
+    public String serverOf(String component) {
+        return ComponentAddresses.serverOf(component, domains, ClusterWideSetting.DOMAIN.get(tables));
     }
 
     @Override

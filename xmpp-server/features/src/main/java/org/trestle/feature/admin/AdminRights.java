@@ -28,11 +28,6 @@ record AdminRights(FeatureServices services) {
     }
 
     private boolean grantedCallBridge(Jid requester) {
-        String domain = requester.domain();
-        int dot = domain.indexOf('.');
-        return requester instanceof DomainJid
-                && dot > 0
-                && services.domains().test(domain.substring(dot + 1))
-                && services.callBridges().isGranted(domain.substring(0, dot));
+        return requester instanceof DomainJid && services.componentNames().isGranted(requester.domain());
     }
 }

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
@@ -16,6 +17,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Placement;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -61,7 +63,7 @@ public final class ConnectorCommands {
         String site = site(request.option("--site"), output == null);
         List<String> secrets = new ArrayList<>();
         for (String name : request.arguments()) {
-            secrets.add(nameAndSecret(name));
+            secrets.add(nameAndSecret(ComponentArguments.name(cluster.tables(), name)));
         }
         AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
         NodeListQuery.OptionValues values = nodes.optionValues(domain, site, file == null, request);
@@ -69,7 +71,10 @@ public final class ConnectorCommands {
                 ("# Written by \"trestle connector init\". The connector learns new nodes and certificates itself.\n"
                                 + (site.isEmpty() ? "" : "trestle.site = " + ConfigUtil.quoteString(site) + "\n")
                                 + "trestle.connector {\n"
-                                + "  domains = " + NodeListQuery.list(settings.domainNames().stream()) + "\n"
+                                + "  domains = "
+                                + NodeListQuery.list(Stream.concat(Stream.of(domain), settings.domainNames().stream())
+                                        .distinct())
+                                + "\n"
                                 + "  secrets = " + NodeListQuery.list(secrets.stream()) + "\n"
                                 + "  nodes = " + values.componentNodes() + "\n"
                                 + "  client-nodes = " + values.clientNodes() + "\n"

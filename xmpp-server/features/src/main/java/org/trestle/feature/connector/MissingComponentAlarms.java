@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
@@ -71,7 +72,8 @@ public final class MissingComponentAlarms implements AlarmTracker.Source, AutoCl
     }
 
     private boolean isConnected(String name) {
-        return domains.get().stream().anyMatch(domain -> cluster.directory().active(name + "." + domain) != null);
+        return ComponentAddresses.all(name, domains.get()).stream()
+                .anyMatch(address -> cluster.directory().active(address) != null);
     }
 
     private boolean wasConnected(String name) {

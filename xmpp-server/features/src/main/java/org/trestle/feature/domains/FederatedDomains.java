@@ -3,14 +3,15 @@ package org.trestle.feature.domains;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.auth.callbridge.Gateway;
 import org.trestle.auth.callbridge.GatewayStore;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.muc.store.MucServiceDomains;
-import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Lists the local domains that need DNS records and certificates for other servers. */
 public final class FederatedDomains {
@@ -28,12 +29,14 @@ public final class FederatedDomains {
         List<String> own = accountDomains.stream()
                 .filter(domain -> !isReserved(reserved, domain, ReservedDomain.Use.ACCOUNTS))
                 .toList();
-        // A gateway may connect below any local domain, but its address is the one below the primary domain.
-        List<String> gateways = Stream.ofNullable(ClusterWideSetting.DOMAIN.get(tables))
-                .filter(own::contains)
-                .flatMap(domain -> GatewayStore.list(tables).stream()
+        // A gateway that is named by a label may connect below any local domain, but its address is the one below the
+        // primary domain.
+        ClusterWideSettingsStore settings = new ClusterWideSettingsStore(tables);
+        List<String> gateways = Stream.ofNullable(settings.domain())
+                .flatMap(primary -> GatewayStore.list(tables).stream()
                         .filter(Gateway::federated)
-                        .map(each -> each.name() + "." + domain))
+                        .map(each -> ComponentAddresses.of(each.name(), primary)))
+                .filter(address -> own.contains(settings.serverOf(address)))
                 .toList();
         return Stream.of(own, MucServiceDomains.all(tables, own), gateways)
                 .<String>flatMap(Collection::stream)

@@ -17,10 +17,11 @@ import org.trestle.auth.callbridge.Gateway;
 import org.trestle.auth.callbridge.GatewayPrivilege;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.auth.callbridge.Secret;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.feature.domains.DomainArguments;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
@@ -157,7 +158,7 @@ final class GatewayCommands {
                         gateway -> gateway.secret().reveal())
                 .field("privileges", SettingType.choice(PRIVILEGES.split(", ")).list(), Gateway::privilegeNames)
                 .field("federation", SettingType.FLAG, Gateway::federated)
-                .check(gateway -> DomainArguments.checkComponent(gateway, "call-bridges"))
+                .check(gateway -> ComponentArguments.checkEntry(gateway, "call-bridges"))
                 .add("xmpp component add <>")
                 .change("xmpp component set-secret <>")
                 .addItems("xmpp component grant <> <privileges>")
@@ -172,8 +173,12 @@ final class GatewayCommands {
         requireUpgradedCluster();
         boolean generated = request.option(SECRET_FILE) == null;
         Secret secret = generated ? Secret.random(random) : secret(request);
-        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
-        return view(Await.appliedEverywhere(cluster, gateways.add(request.argument(0), secret)), generated);
+        String name = ComponentArguments.newName(cluster, settings, request.argument(0));
+        return view(Await.appliedEverywhere(cluster, gateways.add(name, secret)), generated);
+    }
+
+    private String name(ConsoleRequest request) {
+        return ComponentArguments.name(cluster.tables(), request.argument(0));
     }
 
     private static Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
@@ -189,8 +194,7 @@ final class GatewayCommands {
         Gateway gateway = Await.appliedEverywhere(
                 cluster,
                 gateways.update(
-                        request.argument(0),
-                        old -> new Gateway(old.name(), secret, old.privileges(), old.federated())));
+                        name(request), old -> new Gateway(old.name(), secret, old.privileges(), old.federated())));
         return Confirmation.of(
                 "component " + gateway.name() + " has the secret with the fingerprint " + gateway.fingerprint());
     }
@@ -199,11 +203,11 @@ final class GatewayCommands {
         requireUpgradedCluster();
         ReadBarrier.await(cluster, request);
         if (request.has(TO_CALL_BRIDGE)) {
-            Gateway former = Await.appliedEverywhere(cluster, gateways.convertToCallBridge(request.argument(0)));
+            Gateway former = Await.appliedEverywhere(cluster, gateways.convertToCallBridge(name(request)));
             return Confirmation.of(
                     former.name() + " is a call bridge, and is sent the call IDs and passcodes that guests type");
         }
-        Gateway gateway = Await.appliedEverywhere(cluster, gateways.convertFromCallBridge(request.argument(0)));
+        Gateway gateway = Await.appliedEverywhere(cluster, gateways.convertFromCallBridge(name(request)));
         return Confirmation.of(
                 gateway.name() + " is a component, and is not asked about calls; its secret is unchanged");
     }
@@ -217,8 +221,9 @@ final class GatewayCommands {
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
-        Await.appliedEverywhere(cluster, gateways.del(request.argument(0)));
-        return Confirmation.of("component " + request.argument(0) + " deleted");
+        String name = name(request);
+        Await.appliedEverywhere(cluster, gateways.del(name));
+        return Confirmation.of("component " + name + " deleted");
     }
 
     private Confirmation grant(ConsoleRequest request) throws ConsoleException {
@@ -240,7 +245,7 @@ final class GatewayCommands {
             named.add(privilege);
         }
         Gateway gateway =
-                Await.appliedEverywhere(cluster, gateways.update(request.argument(0), old -> old.with(named, granted)));
+                Await.appliedEverywhere(cluster, gateways.update(name(request), old -> old.with(named, granted)));
         return Confirmation.of("component " + gateway.name() + " has "
                 + (gateway.privileges().isEmpty()
                         ? "no privileges"
@@ -250,7 +255,7 @@ final class GatewayCommands {
     private Confirmation federation(ConsoleRequest request) throws ConsoleException {
         boolean on = request.argument(1).equals("enable");
         Gateway gateway =
-                Await.appliedEverywhere(cluster, gateways.update(request.argument(0), old -> old.withFederation(on)));
+                Await.appliedEverywhere(cluster, gateways.update(name(request), old -> old.withFederation(on)));
         String subject = "component " + gateway.name();
         if (!on) {
             return Confirmation.of(subject + " is closed to other servers");
@@ -274,12 +279,13 @@ final class GatewayCommands {
     private View view(Gateway gateway, boolean showsSecret) {
         Map<NodeId, String> nodeNames = new HashMap<>();
         cluster.status().peers().forEach(peer -> nodeNames.put(peer.id(), peer.name()));
-        List<String> nodes = settings.domainNames().stream()
-                .flatMap(domain -> cluster.directory().attachments(gateway.name() + "." + domain).stream())
+        List<String> nodes = ComponentAddresses.all(gateway.name(), settings.domainNames()).stream()
+                .flatMap(address -> cluster.directory().attachments(address).stream())
                 .map(connection -> nodeNames.getOrDefault(
                         connection.node(), connection.node().value()))
                 .toList();
         String domain = settings.domain();
-        return new View(gateway, domain == null ? null : gateway.name() + "." + domain, showsSecret, nodes);
+        return new View(
+                gateway, domain == null ? null : ComponentAddresses.of(gateway.name(), domain), showsSecret, nodes);
     }
 }

@@ -57,9 +57,9 @@ public final class PrivilegeFeature implements Feature {
             }
         });
         context.untilClosed(services.callBridges().gateways().onPrivilegesChanged(changed -> {
-            for (String domain : services.domains().all()) {
+            for (String address : names.addresses(changed.name())) {
                 for (ComponentConnectionEntry entry :
-                        services.cluster().directory().attachments(changed.name() + "." + domain)) {
+                        services.cluster().directory().attachments(address)) {
                     ConnectedPeer connection = services.endpoints().get(entry.connection());
                     if (connection != null) {
                         connection.onLoop(() -> announce(services, connection, changed));

@@ -11,8 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
@@ -111,11 +113,10 @@ public final class TraceCommands {
     private List<String> peers(String typed) throws ConsoleException {
         ClusterWideSettingsStore settings = new ClusterWideSettingsStore(cluster.tables());
         String normalized = Objects.toString(Jid.parse(typed), typed);
-        List<String> components = callBridges.componentNames().stream()
-                .flatMap(name -> settings.domainNames().stream()
-                        .map(domain -> name + "." + domain)
-                        .filter(domain -> normalized.equals(name) || normalized.equals(domain)))
-                .toList();
+        String name = ComponentArguments.name(cluster.tables(), normalized);
+        List<String> addresses =
+                callBridges.isComponent(name) ? ComponentAddresses.all(name, settings.domainNames()) : List.of();
+        List<String> components = addresses.contains(normalized) ? List.of(normalized) : addresses;
         if (!components.isEmpty()) {
             return components;
         }

@@ -6,6 +6,7 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus.Peer;
@@ -30,9 +31,8 @@ public record UnresponsiveNodeSessionLister(
                 }
             }
         }
-        for (String domain : settings.domainNames()) {
-            for (String name : callBridges.componentNames()) {
-                String jid = name + "." + domain;
+        for (String name : callBridges.componentNames()) {
+            for (String jid : ComponentAddresses.all(name, settings.domainNames())) {
                 List<ComponentConnectionEntry> attachments =
                         SessionQuery.contains(jid, part) ? directory.attachments(jid) : List.of();
                 for (ComponentConnectionEntry attachment : attachments) {

@@ -228,6 +228,11 @@ final class EntryComparison<T> implements SettingsSection.Draft<T> {
     }
 
     @Override
+    public List<String> declaredNames(String other) {
+        return file.section(other).declaredNames();
+    }
+
+    @Override
     public void requireDisjoint(String... fields) throws ConsoleException {
         Map<String, String> seen = new HashMap<>();
         for (String field : fields) {

@@ -115,6 +115,10 @@ final class SectionReconciler<T> {
         return entries.containsKey(key(name)) || implied.contains(key(name));
     }
 
+    List<String> declaredNames() {
+        return List.copyOf(entries.keySet());
+    }
+
     boolean exists(String name) {
         return declares(name)
                 || (view().finder().of(name) != null && !merge(name).isRemoved());

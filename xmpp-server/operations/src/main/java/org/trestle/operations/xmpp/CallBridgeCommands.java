@@ -9,11 +9,12 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.Secret;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.feature.domains.DomainArguments;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -127,9 +128,13 @@ public final class CallBridgeCommands implements Subsystem {
     }
 
     private CallBridgeView add(ConsoleRequest request) throws ConsoleException {
-        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
-        CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.add(request.argument(0)));
+        String name = ComponentArguments.newName(cluster, settings, request.argument(0));
+        CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.add(name));
         return view(bridge, true, false);
+    }
+
+    private String nameOf(ConsoleRequest request) {
+        return ComponentArguments.name(cluster.tables(), request.argument(0));
     }
 
     private static Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
@@ -143,20 +148,20 @@ public final class CallBridgeCommands implements Subsystem {
 
     private Confirmation addSecret(ConsoleRequest request) throws ConsoleException, IOException {
         Secret secret = secret(request);
-        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
-        return confirmSecret(Await.appliedEverywhere(cluster, callBridges.addSecret(request.argument(0), secret)));
+        String name = ComponentArguments.newName(cluster, settings, request.argument(0));
+        return confirmSecret(Await.appliedEverywhere(cluster, callBridges.addSecret(name, secret)));
     }
 
     private Confirmation setSecret(ConsoleRequest request) throws ConsoleException, IOException {
         ReadBarrier.require(cluster);
-        if (callBridges.find(request.argument(0)) == null) {
+        if (callBridges.find(nameOf(request)) == null) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
                     "there is no call bridge " + request.argument(0)
                             + "; \"xmpp callbridge list\" shows the call bridges");
         }
         return confirmSecret(
-                Await.appliedEverywhere(cluster, callBridges.replaceSecret(request.argument(0), secret(request))));
+                Await.appliedEverywhere(cluster, callBridges.replaceSecret(nameOf(request), secret(request))));
     }
 
     private static Confirmation confirmSecret(CallBridge bridge) {
@@ -165,17 +170,18 @@ public final class CallBridgeCommands implements Subsystem {
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
-        Await.appliedEverywhere(cluster, callBridges.del(request.argument(0)));
-        return Confirmation.of("callbridge " + request.argument(0) + " deleted");
+        String name = nameOf(request);
+        Await.appliedEverywhere(cluster, callBridges.del(name));
+        return Confirmation.of("callbridge " + name + " deleted");
     }
 
     private Confirmation grant(ConsoleRequest request) throws ConsoleException {
-        Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), true));
+        Await.appliedEverywhere(cluster, callBridges.grant(nameOf(request), true));
         return Confirmation.of("callbridge " + request.argument(0) + " may manage users (XEP-0133)");
     }
 
     private Confirmation withdraw(ConsoleRequest request) throws ConsoleException {
-        Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), false));
+        Await.appliedEverywhere(cluster, callBridges.grant(nameOf(request), false));
         return Confirmation.of("callbridge " + request.argument(0) + " may no longer manage users");
     }
 
@@ -190,7 +196,7 @@ public final class CallBridgeCommands implements Subsystem {
                     ErrorCategory.CONFLICT,
                     "the handover needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
         }
-        Await.appliedEverywhere(cluster, callBridges.setHandover(request.argument(0), isEnabled));
+        Await.appliedEverywhere(cluster, callBridges.setHandover(nameOf(request), isEnabled));
         return Confirmation.of(
                 isEnabled
                         ? "participants who join callbridge " + request.argument(0)
@@ -206,14 +212,16 @@ public final class CallBridgeCommands implements Subsystem {
     }
 
     private CallBridgeView view(CallBridge bridge, boolean secret, boolean fingerprint) {
+        String primary = settings.domain();
+        String address = primary == null ? bridge.name() : ComponentAddresses.of(bridge.name(), primary);
         return new CallBridgeView(
                 bridge.name(),
-                settings.domain(),
+                primary == null ? null : settings.serverOf(address),
                 secret ? bridge.secret().reveal() : null,
                 fingerprint ? bridge.fingerprint() : null,
                 callBridges.isGranted(bridge.name()),
                 callBridges.hasHandover(bridge.name()),
-                nodes(bridge.name() + "." + settings.domain()));
+                nodes(address));
     }
 
     /**

@@ -10,6 +10,7 @@ import org.trestle.admin.settings.HostedDomain.NamedPem;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -98,8 +99,9 @@ public final class DomainCommands implements Subsystem {
         if (domain.equals(former)) {
             return Confirmation.of("the domain is already " + domain);
         }
-        DomainArguments.checkNotCallBridgeAddress(callBridges, settings, domain);
+        ComponentArguments.checkNewDomain(cluster.tables(), callBridges, domain);
         Await.appliedEverywhere(cluster, settings.domain(domain));
+        ComponentArguments.strandedWarnings(callBridges, settings).forEach(request::progress);
         return former == null
                 ? Confirmation.of("the domain is " + domain)
                 : Confirmation.of(
@@ -118,7 +120,7 @@ public final class DomainCommands implements Subsystem {
         }
         TlsIdentityArgumentLoader.LoadedIdentity found = key == null ? null : identities.find(request, 1, domain);
         HostedDomain.Identity identity = found == null ? null : found.packed();
-        DomainArguments.checkNotCallBridgeAddress(callBridges, settings, domain);
+        ComponentArguments.checkNewDomain(cluster.tables(), callBridges, domain);
         boolean served = settings.domainNames().contains(domain);
         if (served && identity == null) {
             return Confirmation.of("the domain " + domain + " is already served; nothing was changed");
@@ -143,6 +145,7 @@ public final class DomainCommands implements Subsystem {
                     "the domain " + domain + " is not served (\"xmpp multi_domain list\" shows the domains)");
         }
         Await.appliedEverywhere(cluster, settings.remove(domain));
+        ComponentArguments.strandedWarnings(callBridges, settings).forEach(request::progress);
         xmpp.watchDomainFiles(domain, List.of());
         return Confirmation.of("the domain " + domain + " is no longer served");
     }

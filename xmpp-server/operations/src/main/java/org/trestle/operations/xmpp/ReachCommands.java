@@ -2,6 +2,7 @@ package org.trestle.operations.xmpp;
 
 import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.DomainArguments;
@@ -70,7 +71,8 @@ public final class ReachCommands {
         if (!isKeyword(entry.address())) {
             String domain = Jid.of(entry.address()).domain();
             if (!domains.contains(domain)
-                    && !domains.contains(domain.substring(domain.indexOf('.') + 1))
+                    // This also covers the built-in services directly below a domain.
+                    && GatewayStore.componentAt(cluster.tables(), domain) == null
                     && !MucServiceDomains.all(cluster.tables(), domains).contains(domain)) {
                 throw new ConsoleException(
                         entry.address() + " is not an address of this server; name one of its domains,"

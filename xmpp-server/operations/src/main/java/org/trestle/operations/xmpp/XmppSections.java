@@ -17,6 +17,7 @@ import org.trestle.admin.settings.HostedDomain;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.feature.domains.CertificateFields;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.ClusterWideSetting;
@@ -94,8 +95,8 @@ public final class XmppSections {
                 .storedIn(LocalDomains.TABLE, ClusterWideSetting.TABLE)
                 .field("anonymous", FLAG, Domain::anonymous)
                 .implies("room-services", domain -> List.of("conference." + domain.name()))
-                .check(domain -> DomainArguments.checkNotCallBridgeAddress(
-                        domain.node().callBridges(), domain.node().settings(), domain.name()))
+                .check(domain -> ComponentArguments.checkNewDomain(
+                        domain.node().cluster().tables(), domain.node().callBridges(), domain.name()))
                 .put("xmpp multi_domain add <> <key> <certificate>")
                 .toggle("anonymous", "xmpp anonymous enable <>", "xmpp anonymous disable <>")
                 .remove("xmpp multi_domain del <>")
@@ -111,7 +112,7 @@ public final class XmppSections {
                         each -> each.bridge().secret().reveal())
                 .field("manages-users", FLAG, Bridge::managesUsers)
                 .field("handover", FLAG, Bridge::hasHandover)
-                .check(bridge -> DomainArguments.checkComponent(bridge, "components"))
+                .check(bridge -> ComponentArguments.checkEntry(bridge, "components"))
                 .add("xmpp callbridge add-secret <>")
                 .change("xmpp callbridge set-secret <>")
                 .toggle("manages-users", "xmpp callbridge grant <>", "xmpp callbridge withdraw <>")

@@ -13,6 +13,7 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.handover.BridgeHandover;
+import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.component.ComponentTransfers.Transfer;
 import org.trestle.xmpp.route.delivery.OpenRequestTracker;
@@ -40,7 +41,8 @@ final class ComponentQueue {
             OpenRequestTracker requests,
             SessionMemoryBudgets memory,
             StanzaBouncer bounces,
-            BridgeHandover handover) {}
+            BridgeHandover handover,
+            LocalDomains domains) {}
 
     private static final class Entry {
         /** The stanza with its sender's sequence number, if it has one. */
@@ -289,6 +291,7 @@ final class ComponentQueue {
             hasUnreportedLoss = false;
             add(
                     StanzaBouncer.lossNotice(
+                            services.domains(),
                             domain,
                             "results, errors or unavailable presence for this component were discarded because too much was queued; repeat the unanswered requests, and ping the participants"));
         }

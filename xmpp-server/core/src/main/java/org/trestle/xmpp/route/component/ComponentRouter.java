@@ -70,7 +70,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         connections = new ComponentConnectionSelector(cluster, parts.delivery().leases(), parts.endpoints(), meters);
         transfers = new ComponentTransfers(cluster, link, delivery);
         services = new ComponentQueue.Services(
-                connections, transfers, requests, parts.memory(), bounces, parts.handover());
+                connections, transfers, requests, parts.memory(), bounces, parts.handover(), parts.domains());
         subscriptions = List.of(
                 cluster.directory().listen(this),
                 cluster.onServing(this::onServingChanged),

@@ -16,6 +16,7 @@ import org.trestle.cluster.api.LeaseState;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
@@ -37,6 +38,7 @@ final class ComponentDepartureAnnouncer {
     private static final int FAILOVER_SECONDS = 30;
 
     private final Cluster cluster;
+    private final LocalDomains domains;
     private final SessionLimits limits;
     private final ClusterSessionDirectory directory;
     private final PresenceRules subscriptions;
@@ -50,6 +52,7 @@ final class ComponentDepartureAnnouncer {
 
     ComponentDepartureAnnouncer(
             Cluster cluster,
+            LocalDomains domains,
             SessionLimits limits,
             PresenceRules subscriptions,
             Predicate<Jid> isComponent,
@@ -57,6 +60,7 @@ final class ComponentDepartureAnnouncer {
             RouteMeters meters,
             Consumer<Envelope> router) {
         this.cluster = cluster;
+        this.domains = domains;
         this.limits = limits;
         this.directory = cluster.directory();
         this.subscriptions = subscriptions;
@@ -134,6 +138,7 @@ final class ComponentDepartureAnnouncer {
             recent.recentFor(domain, ConnectorSessions.isConnector(active)).forEach(router);
             if (recent.takeOverflow(domain)) {
                 router.accept(StanzaBouncer.lossNotice(
+                        domains,
                         domain,
                         "this component may have missed more departures than the server keeps; ping the participants"));
                 LOG.warn(

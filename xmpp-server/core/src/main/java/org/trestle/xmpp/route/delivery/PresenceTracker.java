@@ -61,7 +61,14 @@ public final class PresenceTracker {
         refresher = new PresenceRefreshScheduler(senders, subscriptions, router);
         Consumer<Envelope> toComponent = departure -> unavailableSender.accept(null, departure);
         announcer = new ComponentDepartureAnnouncer(
-                node.cluster(), node.limits(), subscriptions, isComponent, departures, meters, toComponent);
+                node.cluster(),
+                node.domains(),
+                node.limits(),
+                subscriptions,
+                isComponent,
+                departures,
+                meters,
+                toComponent);
         unlisted = new UnlistedPresence(senders, link, new DeliveredPresenceIndex(maxEntries, budget), departures);
         sessions = new SessionPresenceTracker(index, senders, recorder, (session, unavailable) -> {
             meters.announced();

@@ -11,6 +11,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
@@ -87,8 +88,8 @@ public final class StanzaBouncer {
      * Returns the error that tells a component what it has missed because of a limit. Its stream is not ended instead, because that
      * would let any user interrupt its calls.
      */
-    public static Envelope lossNotice(String component, String text) {
-        Jid server = Jid.of(component.substring(component.indexOf('.') + 1));
+    public static Envelope lossNotice(LocalDomains domains, String component, String text) {
+        Jid server = Jid.of(domains.serverOf(component));
         Element error = StanzaError.of(Condition.RESOURCE_CONSTRAINT, text).element();
         return new Envelope(Message.of(Message.Type.ERROR, server, Jid.of(component), error), null, 0);
     }

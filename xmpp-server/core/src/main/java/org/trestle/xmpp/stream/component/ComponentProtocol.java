@@ -39,7 +39,7 @@ final class ComponentProtocol implements StreamProtocolHandler {
     @Override
     public void header(StartTag tag) {
         String requested = ClientHeader.domain(tag.attribute("to"));
-        domain = requested;
+        domain = requested == null ? null : host.domainOf(requested);
         // Some components open their stream with the jabber:client namespace and expect it in the response. Accept that
         // namespace only if the header has no version attribute. A header with a version comes from an XMPP client,
         // which is refused on this port.

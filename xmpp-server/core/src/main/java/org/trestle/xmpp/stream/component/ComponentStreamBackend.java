@@ -16,6 +16,11 @@ public interface ComponentStreamBackend {
         return LoginListener.NONE;
     }
 
+    /** Returns the domain that a component means by the canonical {@code to} of its stream header. */
+    default String domainOf(String requested) {
+        return requested;
+    }
+
     /**
      * Verifies a handshake (XEP-0114 3).
      *

@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.GatewayStore;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
-import org.trestle.feature.domains.DomainArguments;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -184,16 +186,22 @@ public final class BridgeSetupCommands implements Subsystem {
             request.progress("the bridge gets no site label; repeat this command with --site to give it one");
         }
         AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
-        CallBridge bridge = parts.callBridges().find(name);
+        CallBridge bridge = parts.callBridges()
+                .find(ComponentArguments.name(services.cluster().tables(), name));
         if (bridge == null) {
-            DomainArguments.checkAddressIsFree(services.cluster(), settings, name);
             bridge = Await.appliedEverywhere(
-                    services.cluster(), parts.callBridges().add(name));
+                    services.cluster(),
+                    parts.callBridges().add(ComponentArguments.newName(services.cluster(), settings, name)));
         }
+        String address = ComponentAddresses.of(bridge.name(), domain);
         byte[] text = configuration(
-                        bridge, domain, site, parts.nodes().optionValues(domain, site, file == null, request))
+                        bridge,
+                        address,
+                        settings.serverOf(address),
+                        site,
+                        parts.nodes().optionValues(domain, site, file == null, request))
                 .getBytes(StandardCharsets.UTF_8);
-        String written = "the configuration of the call bridge " + bridge.name() + "." + domain + " is in ";
+        String written = "the configuration of the call bridge " + address + " is in ";
         if (file != null) {
             file.write(text, 0, text.length);
             return Confirmation.of(
@@ -203,9 +211,12 @@ public final class BridgeSetupCommands implements Subsystem {
         Path path = parts.data().resolve(FILE_NAME);
         String earlier = configuredDomain(path);
         DurableFiles.write(path, text);
-        if (earlier != null && earlier.endsWith("." + domain) && !earlier.equals(bridge.name() + "." + domain)) {
+        String earlierName = earlier == null
+                ? null
+                : GatewayStore.componentAt(services.cluster().tables(), earlier);
+        if (earlierName != null && !earlierName.equals(bridge.name())) {
             request.progress("this host's bridge was named " + earlier + "; after the restart, remove that name with "
-                    + "\"xmpp callbridge del " + earlier.substring(0, earlier.indexOf('.')) + "\"");
+                    + "\"xmpp callbridge del " + earlierName + "\"");
         }
         return Confirmation.of(
                 written + path,
@@ -215,11 +226,14 @@ public final class BridgeSetupCommands implements Subsystem {
     }
 
     private static String configuration(
-            CallBridge bridge, String domain, String site, NodeListQuery.OptionValues nodes) {
+            CallBridge bridge, String address, String server, String site, NodeListQuery.OptionValues nodes) {
         return "# Written by \"trestle bridge init\". The bridge learns new nodes and certificates itself.\n"
                 + (site.isEmpty() ? "" : "trestle.site = " + ConfigUtil.quoteString(site) + "\n")
                 + "trestle.bridge {\n"
-                + "  domain = " + ConfigUtil.quoteString(bridge.name() + "." + domain) + "\n"
+                + "  domain = " + ConfigUtil.quoteString(address) + "\n"
+                + (server.equals(ComponentAddresses.parent(address))
+                        ? ""
+                        : "  server-domain = " + ConfigUtil.quoteString(server) + "\n")
                 + "  secret = " + ConfigUtil.quoteString(bridge.secret().reveal()) + "\n"
                 + "  nodes = " + nodes.componentNodes() + "\n"
                 + nodes.sharedLines()

@@ -138,7 +138,7 @@ public final class CallsCapability {
         Cluster cluster = node.cluster();
         Timers timers = node.timers();
         return new JoinRoute(
-                new CallLocator(cluster.rpc(), cluster::status, bridges),
+                new CallLocator(cluster.rpc(), cluster::status, bridges, node.settings()::serverOf),
                 new CallAdmission(cluster, node.callBridges(), timers::now, node.random()),
                 new JoinPageSettings(cluster.tables(), node.origin()::named),
                 node::primaryDomain,

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeRpc;
@@ -22,6 +23,7 @@ public final class CallLocator {
     private final NodeRpc rpc;
     private final Supplier<ClusterStatus> status;
     private final LocalBridges localBridges;
+    private final UnaryOperator<String> serverOf;
 
     /**
      * The call bridges connected to this node.
@@ -32,7 +34,10 @@ public final class CallLocator {
     public record LocalBridges(
             Supplier<List<DomainJid>> connected, BiFunction<DomainJid, Element, CompletionStage<Iq>> ask) {}
 
-    public CallLocator(NodeRpc rpc, Supplier<ClusterStatus> status, LocalBridges localBridges) {
+    /** @param serverOf returns the served domain that is the server of the bridge at an address */
+    public CallLocator(
+            NodeRpc rpc, Supplier<ClusterStatus> status, LocalBridges localBridges, UnaryOperator<String> serverOf) {
+        this.serverOf = serverOf;
         this.rpc = rpc;
         this.status = status;
         this.localBridges = localBridges;
@@ -74,11 +79,16 @@ public final class CallLocator {
                         .toList());
     }
 
+    /** Returns the domain in which the guests of a bridge have their accounts. */
+    String guestDomain(String bridge) {
+        return serverOf.apply(bridge);
+    }
+
     private CompletionStage<List<CallLookupResponse>> queryLocalBridges(CallLookupRequest question) {
         return all(localBridges.connected().get().stream()
                 .map(bridge -> localBridges
                         .ask()
-                        .apply(bridge, question.element(bridge))
+                        .apply(bridge, question.element(guestDomain(bridge.domain())))
                         .thenApply(answer -> CallLookupResponse.of(bridge, answer))
                         .exceptionally(silent -> CallLookupResponse.noResponse(bridge.domain(), describe(silent))))
                 .toList());

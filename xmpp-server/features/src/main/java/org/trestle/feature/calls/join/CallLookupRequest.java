@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.trestle.feature.calls.space.MeetingSpaceField;
-import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlWriter;
 
@@ -22,18 +21,13 @@ record CallLookupRequest(String call, String passcode, String guest) {
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final int MAX_PASSCODE_CHARS = 100;
 
-    /** Returns the request payload. The guest's account belongs to the parent domain of the bridge. */
-    Element element(DomainJid bridge) {
+    /** Returns the request payload for a bridge whose guests have their accounts in this domain. */
+    Element element(String domain) {
         return Element.of("join", NAMESPACE)
                 .attribute("call", call)
                 .attribute("passcode", passcode.isEmpty() ? null : passcode)
-                .attribute("guest", guest + "@" + domain(bridge.domain()))
+                .attribute("guest", guest + "@" + domain)
                 .build();
-    }
-
-    /** Returns the parent domain of a call bridge's domain, such as {@code example.com} for {@code cb1.example.com}. */
-    static String domain(String bridge) {
-        return bridge.substring(bridge.indexOf('.') + 1);
     }
 
     /**

@@ -36,7 +36,6 @@ import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.protocol.jid.DomainJid;
 
 /**
  * Serves {@code /api/join}, which admits a guest to a space, or to a call on a third-party bridge, and creates a guest
@@ -213,7 +212,8 @@ public final class JoinRoute implements JsonRoute {
                     guess.refund();
                 }
                 CallLookupResponse call = answers.get(0);
-                String guest = lookup.guest() + "@" + CallLookupRequest.domain(call.bridge());
+                String guestDomain = search.guestDomain(call.bridge());
+                String guest = lookup.guest() + "@" + guestDomain;
                 return createGuest(
                         request,
                         number,
@@ -222,7 +222,7 @@ public final class JoinRoute implements JsonRoute {
                         call.text(),
                         null,
                         () -> admission.recordBridgeGuest(
-                                guest, call.call(), lookup.element(DomainJid.of(call.bridge())), askedAtIndex));
+                                guest, call.call(), lookup.element(guestDomain), askedAtIndex));
             }
             boolean mayBeGuess = admission.hasSpaces() || !admission.policy().allowsIdEntry();
             JoinRejection refusal = answers.isEmpty() && mayBeGuess ? JoinRejection.CALL : JoinRejection.of(answers);

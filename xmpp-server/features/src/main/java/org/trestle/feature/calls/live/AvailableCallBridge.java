@@ -27,11 +27,6 @@ public record AvailableCallBridge(
         this(domain, instance, node, media, capacity, site, "");
     }
 
-    /** Returns the name of the call bridge, which is the first label of its domain. */
-    public String name() {
-        return domain.substring(0, domain.indexOf('.'));
-    }
-
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeUTF(domain);

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
@@ -227,7 +228,7 @@ public final class CallAdmission {
     public CompletionStage<?> recordBridgeGuest(String guest, String call, Element request, long askedAtIndex) {
         String bridge = Jid.of(call).domain();
         CompletionStage<?> recorded = new BridgeGuestStore(cluster).add(guest, call);
-        return callBridges.hasHandover(bridge.substring(0, bridge.indexOf('.')))
+        return callBridges.hasHandover(nameOf(bridge))
                 ? recorded.thenCompose(
                         done -> new AdmissionRequestStore(cluster).add(guest, bridge, request, askedAtIndex))
                 : recorded;
@@ -293,7 +294,7 @@ public final class CallAdmission {
     private AdmissionResult issue(
             MeetingSpace space, LiveCall call, Applicant applicant, boolean returning, Instant expires) {
         AvailableCallBridge host = calls.hosts().available(call.bridge());
-        String secret = host == null ? null : secretOf(host.name());
+        String secret = host == null ? null : secretOf(nameOf(host.domain()));
         if (host == null || secret == null) {
             return new Denied(Reason.UNAVAILABLE, "the call bridge " + call.bridge() + " has just disconnected");
         }
@@ -315,7 +316,7 @@ public final class CallAdmission {
                 kind,
                 space.id(),
                 call.id(),
-                host.name(),
+                nameOf(host.domain()),
                 host.instance(),
                 account,
                 applicant.nickname(),
@@ -326,6 +327,11 @@ public final class CallAdmission {
                 applicant.network());
         return new Admitted(
                 call.jid(), space.displayName(), host.instance(), applicant.nickname(), ticket.sign(secret));
+    }
+
+    /** Returns the name of a call bridge that has logged in at this address. */
+    private String nameOf(String address) {
+        return ComponentAddresses.presumedNameOf(address, callBridges::isComponent);
     }
 
     private @Nullable String secretOf(String name) {

@@ -13,6 +13,7 @@ import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiInstallations;
@@ -184,7 +185,7 @@ public final class JitsiCommands implements Subsystem {
     private ProgramResult enableProgram(ConsoleRequest request, String program, String hidden) throws ConsoleException {
         JitsiInstallation installation = installation(cluster, request);
         String domain = installation.hiddenDomain();
-        DomainArguments.checkNotCallBridgeAddress(callBridges, settings, domain);
+        ComponentArguments.checkNewDomain(cluster.tables(), callBridges, domain);
         Change.Builder change = Change.of();
         settings.serve(change, List.of(domain));
         MucServiceDomains.put(change, "conference." + domain, false);
@@ -233,15 +234,18 @@ public final class JitsiCommands implements Subsystem {
                 installation.alias(),
                 installation.rooms(),
                 installation.breweries())) {
-            DomainArguments.checkNotCallBridgeAddress(callBridges, settings, each);
+            ComponentArguments.checkNotComponentAddress(cluster.tables(), each);
         }
+        ComponentArguments.checkNewDomain(cluster.tables(), callBridges, domain);
+        ComponentArguments.checkNewDomain(cluster.tables(), callBridges, installation.serviceAccountDomain());
+        ComponentArguments.checkTenants(cluster.tables(), callBridges, installation.rooms());
         Change.Builder change = Change.of();
         // If passwords are already required, keep that setting even without --passwords. Repeating the command must not
         // accidentally open the main domain to anonymous users, because Jicofo trusts every user of that domain.
         boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(installation.guests()));
         List<String> logins = new ArrayList<>(List.of(domain, installation.serviceAccountDomain()));
         if (passwords) {
-            DomainArguments.checkNotCallBridgeAddress(callBridges, settings, installation.guests());
+            ComponentArguments.checkNewDomain(cluster.tables(), callBridges, installation.guests());
             logins.add(installation.guests());
             ClusterWideSetting.anonymous(installation.guests()).put(change, true);
             MucServiceDomains.put(change, "conference." + installation.guests(), false);

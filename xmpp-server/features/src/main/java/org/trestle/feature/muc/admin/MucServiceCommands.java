@@ -3,9 +3,9 @@ package org.trestle.feature.muc.admin;
 import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.ReservedDomain;
-import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.feature.muc.store.MucServiceDomains;
 import org.trestle.feature.muc.store.MucServiceDomains.Usage;
@@ -33,12 +33,12 @@ public final class MucServiceCommands {
             "no MUC services; add one with \"xmpp muc add <domain>\"");
 
     private final Cluster cluster;
-    private final CallBridges callBridges;
+
     private final ClusterWideSettingsStore settings;
 
-    public MucServiceCommands(Cluster cluster, CallBridges callBridges, ClusterWideSettingsStore settings) {
+    public MucServiceCommands(Cluster cluster, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
-        this.callBridges = callBridges;
+
         this.settings = settings;
     }
 
@@ -76,7 +76,7 @@ public final class MucServiceCommands {
         if (isMucService(domain)) {
             return Confirmation.of(domain + " is already a MUC service; nothing was changed");
         }
-        DomainArguments.checkNotCallBridgeAddress(callBridges, settings, domain);
+        ComponentArguments.checkNotComponentAddress(cluster.tables(), domain);
         Await.appliedEverywhere(cluster, MucServiceDomains.set(cluster.tables(), domain, true));
         return Confirmation.of(domain + " is now a MUC service");
     }

@@ -44,8 +44,7 @@ record DelegatedAffiliations(Tables tables) {
         return gateway == null || !gateway.has(GatewayPrivilege.PUBSUB_OWNER);
     }
 
-    /** A gateway's name is the first label of its domain. */
     private @Nullable Gateway gatewayOf(Jid holder) {
-        return GatewayStore.find(tables, holder.domain().split("\\.", 2)[0]);
+        return GatewayStore.at(tables, holder.domain());
     }
 }

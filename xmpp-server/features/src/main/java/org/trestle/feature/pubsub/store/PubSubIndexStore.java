@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -214,16 +215,14 @@ public final class PubSubIndexStore {
 
     /**
      * Returns the hash codes under which a pubsub node's affiliated and subscribed JIDs are indexed. Each JID
-     * contributes the hashes of its bare JID, its domain and the domain's first label. The first label is indexed
-     * because it is the name of a call bridge if the JID belongs to one. When a bridge is deleted, its JIDs are found
+     * contributes the hashes of its bare JID, its domain and the domain's first label. One of the last two
+     * is the name of a call bridge if the JID belongs to one. When a bridge is deleted, its JIDs are found
      * by that name.
      */
     private static byte[] memberHashes(PubSubNode node) {
         int[] hashes = Stream.concat(node.affiliations().keySet().stream(), node.subscriptions().stream())
-                .flatMap(member -> Stream.of(
-                        member.bare().toString(),
-                        member.domain(),
-                        member.domain().split("\\.", 2)[0]))
+                .flatMap(member ->
+                        Stream.of(member.bare().toString(), member.domain(), ComponentAddresses.label(member.domain())))
                 .mapToInt(String::hashCode)
                 .distinct()
                 .sorted()

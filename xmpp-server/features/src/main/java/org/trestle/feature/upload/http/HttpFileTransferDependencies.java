@@ -52,7 +52,7 @@ record HttpFileTransferDependencies(
     private boolean isRevoked(String owner, LoginCredential credential) {
         return owner.contains("@")
                 ? new CredentialRevocations(cluster.tables()).isRevoked(owner, credential)
-                : cluster.tables().get(GatewayStore.TABLE, owner.split("\\.", 2)[0]) == null;
+                : GatewayStore.at(cluster.tables(), owner) == null;
     }
 
     /**

@@ -73,15 +73,20 @@ final class JoinRouteTest {
 
     @BeforeEach
     void open() throws Exception {
-        new CallLocator(second, JoinRouteTest::status, bridge("cb2.example.com", request -> {
-            Element join = request.children().get(0);
-            asked.add(join);
-            return host.apply(join);
-        }));
+        new CallLocator(
+                second,
+                JoinRouteTest::status,
+                bridge("cb2.example.com", request -> {
+                    Element join = request.children().get(0);
+                    asked.add(join);
+                    return host.apply(join);
+                }),
+                bridge -> "example.com");
         CallLocator search = new CallLocator(
                 new FakeNodeRpc(Map.of(SECOND, second)),
                 JoinRouteTest::status,
-                bridge("cb1.example.com", request -> refused(Condition.SERVICE_UNAVAILABLE)));
+                bridge("cb1.example.com", request -> refused(Condition.SERVICE_UNAVAILABLE)),
+                bridge -> "example.com");
         listener = new TestHttpServer(new JoinRoute(
                 search,
                 spaces.admission,

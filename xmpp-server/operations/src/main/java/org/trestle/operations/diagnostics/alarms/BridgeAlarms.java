@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.log.RejectedRequestSummary;
 import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
@@ -60,8 +61,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
         List<Alarm> alarms = new ArrayList<>();
         Set<String> known = new HashSet<>();
         for (String name : callBridges.componentNames()) {
-            for (String domain : domains.get()) {
-                String jid = name + "." + domain;
+            for (String jid : ComponentAddresses.all(name, domains.get())) {
                 String shown = TerminalEscaper.quoted(jid, RejectedRequestTracker.MAX_NAME_LENGTH);
                 known.add(shown);
                 if (directory.attachments(jid).isEmpty()) {

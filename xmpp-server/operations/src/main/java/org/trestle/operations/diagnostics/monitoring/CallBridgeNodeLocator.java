@@ -5,6 +5,7 @@ import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -28,13 +29,13 @@ public record CallBridgeNodeLocator(Cluster cluster, CallBridges callBridges, Cl
         List<Location> locations = new ArrayList<>();
         List<String> domains = settings.domainNames();
         for (CallBridge bridge : callBridges.list()) {
-            for (String domain : domains) {
-                String jid = bridge.name() + "." + domain;
+            List<String> addresses = ComponentAddresses.all(bridge.name(), domains);
+            for (String jid : addresses) {
                 List<String> nodes = cluster.directory().attachments(jid).stream()
                         .map(ComponentConnectionEntry::node)
                         .map(this::name)
                         .toList();
-                if (!nodes.isEmpty() || domain.equals(domains.get(0))) {
+                if (!nodes.isEmpty() || jid.equals(addresses.get(0))) {
                     locations.add(new Location(bridge.name(), jid, nodes));
                 }
             }

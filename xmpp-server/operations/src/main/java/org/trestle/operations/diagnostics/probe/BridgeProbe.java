@@ -18,10 +18,12 @@ import org.trestle.admin.dns.SrvTargets.Target;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.runtime.console.DiagnosticFinding;
@@ -87,6 +89,11 @@ public final class BridgeProbe {
         return parts.everyone().query(SUBJECT, name);
     }
 
+    /** Returns the name of the call bridge that an operator means. */
+    String nameOf(String typed) {
+        return ComponentArguments.name(parts.cluster().tables(), typed);
+    }
+
     private CompletionStage<List<ProbeStep>> here(String name) {
         String domain = parts.settings().domain();
         CallBridge bridge = parts.callBridges().find(name);
@@ -96,7 +103,7 @@ public final class BridgeProbe {
                     List.of(ProbeStep.failed("secret", "this node does not know " + missing)));
         }
         String ascii = IdnConverter.host(domain);
-        String jid = bridge.name() + "." + domain;
+        String jid = ComponentAddresses.of(bridge.name(), domain);
         return SrvTargets.of(parts.resolver(), SERVICE + ascii)
                 .thenCompose(places -> probeAddresses(jid, ascii, places))
                 .thenCombine(leader(), (steps, leader) -> {
@@ -118,7 +125,8 @@ public final class BridgeProbe {
         }
         String ascii = IdnConverter.host(domain);
         return SrvTargets.of(parts.resolver(), SERVICE + ascii)
-                .thenCompose(places -> probeAddresses(known.get(0).name() + "." + domain, ascii, places))
+                .thenCompose(places ->
+                        probeAddresses(ComponentAddresses.of(known.get(0).name(), domain), ascii, places))
                 .thenApply(steps -> steps.stream()
                         .filter(step -> !step.success() && step.name().equals(ProbeStep.CERTIFICATE))
                         .toList());
@@ -130,11 +138,9 @@ public final class BridgeProbe {
     }
 
     private boolean isConnected(CallBridge bridge) {
-        return parts.settings().domainNames().stream()
-                .anyMatch(domain -> !parts.cluster()
-                        .directory()
-                        .attachments(bridge.name() + "." + domain)
-                        .isEmpty());
+        return ComponentAddresses.all(bridge.name(), parts.settings().domainNames()).stream()
+                .anyMatch(address ->
+                        !parts.cluster().directory().attachments(address).isEmpty());
     }
 
     /**

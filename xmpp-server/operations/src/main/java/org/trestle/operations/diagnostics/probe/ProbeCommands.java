@@ -112,7 +112,7 @@ public final class ProbeCommands implements Subsystem {
     }
 
     private ProbeResults callBridge(ConsoleRequest request) throws ConsoleException {
-        String name = request.argument(0);
+        String name = probe.nameOf(request.argument(0));
         if (callBridges.find(name) == null) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
