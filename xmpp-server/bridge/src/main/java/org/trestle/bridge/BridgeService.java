@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.bridge.BridgeConfig.MediaChoice;
 import org.trestle.bridge.call.CallRegistry;
@@ -87,6 +88,7 @@ public final class BridgeService implements AutoCloseable {
                 new FailoverLink.Environment(
                         new SystemTimers(loop), new NettyNodeDialer(loop, resolver, nodes), nodes, null, ""),
                 DomainJid.of(domain),
+                DomainJid.of(Objects.requireNonNullElse(config.serverDomain(), ComponentAddresses.parent(domain))),
                 secret,
                 site != null,
                 new LinkEvents());

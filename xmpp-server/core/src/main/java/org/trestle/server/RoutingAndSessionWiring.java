@@ -294,6 +294,7 @@ final class RoutingAndSessionWiring {
                                 timers)::answer);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
+        domains.onChanged(components::endMoved);
         serving = cluster.onServing(this::onServingChanged);
         tick();
     }
@@ -398,13 +399,12 @@ final class RoutingAndSessionWiring {
         }
     }
 
-    /** Closes the streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
+    /** Closes the clients' streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
     private void onDomainRemoved(String domain) {
         StreamError error =
                 StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is no longer served");
         for (Endpoint endpoint : endpoints.all()) {
-            String of = endpoint.address().domain();
-            if (endpoint instanceof ClientSession ? of.equals(domain) : of.endsWith("." + domain)) {
+            if (endpoint instanceof ClientSession && endpoint.address().domain().equals(domain)) {
                 endpoint.close(error);
             }
         }

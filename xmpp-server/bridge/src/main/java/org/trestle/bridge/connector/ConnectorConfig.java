@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NodeOptionsReader;
 import org.trestle.protocol.jid.DomainJid;
@@ -21,7 +22,7 @@ import org.trestle.runtime.config.Options;
  * The {@code trestle.connector} options.
  *
  * @param secrets the secrets of the components that may connect, by name
- * @param domains the names in the self-signed certificate
+ * @param domains the served domains, beginning with the primary one
  * @param monitoring the address of the health check and the metrics, or null
  * @param startTls whether clients are offered STARTTLS
  * @param tls the certificate for STARTTLS; its files are null if it is self-signed
@@ -114,7 +115,7 @@ public record ConnectorConfig(
         Map<String, String> byName = new HashMap<>();
         for (String entry : options.list(PREFIX + "secrets", SECRETS, text -> text)) {
             String[] parts = entry.split("=", 2);
-            if (parts.length < 2 || !parts[0].matches("[^.\\s]+") || parts[1].isEmpty()) {
+            if (parts.length < 2 || !parts[0].matches("[^.\\s]+(\\.[^.\\s]+)*") || parts[1].isEmpty()) {
                 throw options.invalid(PREFIX + "secrets", SECRETS);
             }
             byName.put(parts[0], parts[1]);
@@ -125,8 +126,24 @@ public record ConnectorConfig(
     /** Returns the secret of a component, or null if it may not connect. */
     @Nullable
     String secretOf(DomainJid component) {
-        String[] labels = component.domain().split("\\.", 2);
-        return labels.length == 2 ? secrets.get(labels[0]) : null;
+        String address = component.domain();
+        return ComponentAddresses.isFullAddress(address)
+                ? secrets.get(ComponentAddresses.presumedNameOf(address, secrets::containsKey))
+                : null;
+    }
+
+    /** Returns the address that a component means by the {@code to} of its stream header, which may be only a label. */
+    DomainJid addressOf(DomainJid requested) {
+        return domains.isEmpty() ? requested : DomainJid.of(ComponentAddresses.of(requested.domain(), domains.get(0)));
+    }
+
+    /** Returns the served domain that is a component's server. */
+    DomainJid serverOf(DomainJid component) {
+        String address = component.domain();
+        return DomainJid.of(
+                secrets.containsKey(address) && !domains.isEmpty()
+                        ? ComponentAddresses.serverOf(address, domains, domains.get(0))
+                        : ComponentAddresses.parent(address));
     }
 
     /** Omits the secrets. */

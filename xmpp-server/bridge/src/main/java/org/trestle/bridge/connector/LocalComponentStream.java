@@ -112,7 +112,7 @@ final class LocalComponentStream extends LocalStream {
     }
 
     @Override
-    void onHeader(StartTag tag, DomainJid to) {
+    void onHeader(StartTag tag, DomainJid requested) {
         // Like a node, accept a component that uses the client namespace. A client's header has a version.
         boolean hasVersion = tag.attribute("version") != null;
         boolean asClient = tag.defaultNamespace().equals(Namespaces.CLIENT) && !hasVersion;
@@ -123,6 +123,7 @@ final class LocalComponentStream extends LocalStream {
                             + components.config().clientPort());
             return;
         }
+        DomainJid to = components.config().addressOf(requested);
         domain = to;
         headerNanos = components.nanos();
         namespace = tag.defaultNamespace();

@@ -87,7 +87,12 @@ final class LocalComponents {
 
     ComponentLink newLink(DomainJid component, String secret, FailoverLink.Listener listener) {
         return new ComponentLink(
-                environment.get(), component, secret, !config().site().isEmpty(), listener);
+                environment.get(),
+                component,
+                config().serverOf(component),
+                secret,
+                !config().site().isEmpty(),
+                listener);
     }
 
     /** Applies the configuration. It ends the streams whose secret has changed or is gone, and starts and stops launchers. */

@@ -10,6 +10,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.connector.ConnectorProtocol;
@@ -17,6 +18,7 @@ import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaParseResult;
@@ -75,7 +77,18 @@ public final class ComponentLink extends FailoverLink {
     /** @param prefersFirstNodes whether the link returns to the first two nodes when they are available again */
     public ComponentLink(
             Environment environment, DomainJid domain, String secret, boolean prefersFirstNodes, Listener listener) {
-        super(environment, NodeDialer.Port.COMPONENT, parentOf(domain), domain.domain(), listener);
+        this(environment, domain, parentOf(domain), secret, prefersFirstNodes, listener);
+    }
+
+    /** @param server the served domain that the link asks the nodes for, until one has named the component's server */
+    public ComponentLink(
+            Environment environment,
+            DomainJid domain,
+            DomainJid server,
+            String secret,
+            boolean prefersFirstNodes,
+            Listener listener) {
+        super(environment, NodeDialer.Port.COMPONENT, server, domain.domain(), listener);
         this.domain = domain;
         this.secret = secret;
         this.prefersFirstNodes = prefersFirstNodes;
@@ -83,7 +96,7 @@ public final class ComponentLink extends FailoverLink {
     }
 
     private static DomainJid parentOf(DomainJid domain) {
-        return DomainJid.of(domain.domain().substring(domain.domain().indexOf('.') + 1));
+        return DomainJid.of(ComponentAddresses.parent(domain.domain()));
     }
 
     /** Closes the connection over which the link sends, because its node cannot serve the component. */
@@ -384,6 +397,8 @@ public final class ComponentLink extends FailoverLink {
                 if (tag.name().equals("handshake")) {
                     acknowledges = tag.attribute(ConnectorProtocol.HANDSHAKE_ATTRIBUTE) != null;
                     hasLease |= tag.attribute(ConnectorProtocol.LEASE_ATTRIBUTE) != null;
+                    String named = tag.attribute(ConnectorProtocol.SERVER_ATTRIBUTE);
+                    server = named != null && Jid.parse(named) instanceof DomainJid jid ? jid : parentOf(domain);
                     markAuthenticated();
                     onAuthenticated(this, tag.attribute("node"));
                 } else if (tag.is(StandbyAnswer.ELEMENT, ConnectorProtocol.NAMESPACE)) {

@@ -125,7 +125,10 @@ public abstract class FailoverLink {
     }
 
     final Environment environment;
-    final DomainJid server;
+
+    /** A node may correct a component's server in its answer to the handshake. */
+    DomainJid server;
+
     final StanzaResendBuffer output = new StanzaResendBuffer();
     final List<NodeConnection> connections = new ArrayList<>();
 

@@ -20,6 +20,11 @@ public record PackagedBridgeLink(
     private static final Logger log = LoggerFactory.getLogger(PackagedBridgeLink.class);
 
     @Override
+    public DomainJid server() {
+        return link.server();
+    }
+
+    @Override
     public void send(Stanza stanza) {
         if (!link.send(stanza)) {
             log.warn("dropped a stanza, because the nodes have not acknowledged the earlier ones");

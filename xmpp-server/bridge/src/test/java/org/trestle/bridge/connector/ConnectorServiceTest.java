@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.bridge.link.StreamFailure;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.StandbyAnswer;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 
@@ -295,5 +296,22 @@ final class ConnectorServiceTest {
                 "\nconnector_failovers{peer=\"cb1.example.com\"} 1.0\n",
                 "\nconnector_streams_disconnected{peer=\"cb1.example.com\"} 0.0\n",
                 "\nconnector_restart_pending 1\n");
+    }
+
+    @Test
+    void eachAddressHasItsOwnSecretAndServer() throws Exception {
+        ConnectorConfig config =
+                config("secrets += \"cb1.example.org=beside\", secrets += \"cb1.sms.chat.example.org=below\","
+                        + " domains = [chat.example.org, a.example.org]");
+        for (String line : List.of(
+                "cb1 cb1.chat.example.org secret chat.example.org",
+                "cb1.a.example.org cb1.a.example.org secret a.example.org",
+                "cb1.example.org cb1.example.org beside chat.example.org",
+                "cb1.sms.chat.example.org cb1.sms.chat.example.org below chat.example.org")) {
+            String header = line.split(" ", 2)[0];
+            DomainJid address = config.addressOf(DomainJid.of(header));
+            assertEquals(
+                    line, header + " " + address + " " + config.secretOf(address) + " " + config.serverOf(address));
+        }
     }
 }

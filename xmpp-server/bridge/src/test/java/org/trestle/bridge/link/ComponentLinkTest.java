@@ -378,4 +378,17 @@ final class ComponentLinkTest {
             assertTrue(node.closed && node.take().endsWith("</stream:stream>"));
         }
     }
+
+    @Test
+    void theNodeNamesTheServerOfAComponentBesideItsDomain() {
+        link = new ComponentLink(nodes.environment(null), BRIDGE, "secret", false, nodes);
+        link.start();
+        a = accept("a", "<handshake connector='1' node='a' server='chat.example.com'/>");
+        a.send("<iq type='result' id='sequence-0' from='chat.example.com'/>");
+        a.take();
+
+        link.ask(BRIDGE, Iq.Type.GET, Element.of("ping", "urn:xmpp:ping").build());
+
+        assertTrue(a.take().contains("to='chat.example.com'"));
+    }
 }

@@ -66,7 +66,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     /**
      * @param name the name of the call bridge
-     * @param server the local domain of which {@code domain} is a subdomain
+     * @param server the local domain that the component knows as its server
      * @param handshake null unless the peer acknowledges stanzas; the write to the socket then counts as delivery
      */
     ComponentConnection(
@@ -99,7 +99,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
                 ? new ComponentHandshakeResult.Accepted(this)
                 : new ComponentHandshakeResult.Accepted(this, () -> {
                     restartIdleTimer();
-                    return acks.answerHandshake(self, withLease);
+                    return acks.answerHandshake(self, withLease, domain, server);
                 });
     }
 
@@ -158,6 +158,10 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     String name() {
         return name;
+    }
+
+    DomainJid server() {
+        return server;
     }
 
     @Override

@@ -4,7 +4,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,8 +39,8 @@ import org.trestle.xmpp.stream.component.ComponentStreamBackend;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /**
- * Authenticates and registers the component connections of this node. A call bridge {@code cb1} connects as
- * {@code cb1.<a local domain>} with its own secret. Each of its connections, on any node, has a directory entry, and
+ * Authenticates and registers the component connections of this node. A component connects at one of its
+ * {@linkplain ComponentNames addresses} with its own secret. Each of its connections, on any node, has a directory entry, and
  * the newest one is active. Of the instances behind connectors, only the holder of the lease has connections.
  */
 public final class Components implements ComponentStreamBackend, AutoCloseable {
@@ -68,6 +67,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
     private final ListenerRegistration revocationSubscription;
+    private final ListenerRegistration additionSubscription;
     private final SecureRandom random = new SecureRandom();
     private final AtomicInteger count = new AtomicInteger();
     private final Map<String, Disconnect> lastDisconnects = new ConcurrentHashMap<>();
@@ -102,6 +102,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             }
         });
         this.revocationSubscription = names.callBridges().onRevoked(this::revoked);
+        this.additionSubscription = names.callBridges().onAdded(this::endMoved);
     }
 
     ComponentDelivery delivery() {
@@ -128,19 +129,20 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     }
 
     @Override
+    public String domainOf(String requested) {
+        return names.complete(requested);
+    }
+
+    @Override
     public CompletionStage<ComponentHandshakeResult> handshake(
             XmppStream stream, String domain, String streamId, String digest, @Nullable ConnectorHandshake connector) {
         if (!accepting()) {
             return refused(StreamError.Condition.SYSTEM_SHUTDOWN, "this node has no cluster; connect to another node");
         }
         String name = names.name(domain);
-        if (name == null) {
-            reportRefusal(
-                    stream,
-                    domain,
-                    "unknown-domain",
-                    "a component connects directly below a domain of this server ("
-                            + String.join(", ", new TreeSet<>(names.domains().all())) + ")");
+        String problem = names.addressProblem(domain);
+        if (name == null || problem != null) {
+            reportRefusal(stream, domain, "unknown-domain", String.valueOf(problem));
             return refused(StreamError.Condition.HOST_UNKNOWN, "a call bridge connects as name.domain");
         }
         HandshakeResult authentication = names.callBridges().check(name, streamId, digest);
@@ -284,7 +286,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             String domain,
             @Nullable ConnectorHandshake connector,
             boolean hasLease) {
-        DomainJid server = DomainJid.of(domain.substring(name.length() + 1));
+        DomainJid server = DomainJid.of(names.domains().serverOf(domain));
         ComponentConnection connection =
                 new ComponentConnection(id, name, DomainJid.of(domain), server, stream, connector, this);
         endpoints.add(connection);
@@ -366,8 +368,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     }
 
     private void revoked(String name) {
-        for (String parent : names.domains().all()) {
-            String domain = name + "." + parent;
+        for (String domain : names.addresses(name)) {
             Lease.Holder holder = leases.of(domain).holder();
             if (holder != null) {
                 context.timers().after(Duration.ZERO, () -> leases.release(domain, holder.session()));
@@ -379,6 +380,25 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                 LOG.info("component={} closed: its secret was changed or removed", connection.address());
                 connection.close(StreamError.of(
                         StreamError.Condition.NOT_AUTHORIZED, "the secret of " + name + " was changed or removed"));
+            }
+        }
+    }
+
+    /** Ends the connections whose address has got another owner or server, or has lost them (RFC 6120 4.9.3.6). */
+    public void endMoved() {
+        for (Endpoint endpoint : endpoints.all()) {
+            if (endpoint instanceof ComponentConnection connection) {
+                String domain = connection.address().domain();
+                String server = connection.server().domain();
+                if (!names.domains().test(server)) {
+                    connection.close(StreamError.of(
+                            StreamError.Condition.HOST_GONE, "the domain " + server + " is no longer served"));
+                } else if (!connection.name().equals(names.name(domain))
+                        || !server.equals(names.domains().serverOf(domain))) {
+                    connection.close(StreamError.of(
+                            StreamError.Condition.SYSTEM_SHUTDOWN,
+                            "the owner or the server of " + domain + " has changed; connect again"));
+                }
             }
         }
     }
@@ -397,5 +417,6 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         open = false;
         directorySubscription.close();
         revocationSubscription.close();
+        additionSubscription.close();
     }
 }

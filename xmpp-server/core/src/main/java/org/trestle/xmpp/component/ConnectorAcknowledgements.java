@@ -1,9 +1,11 @@
 package org.trestle.xmpp.component;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.StanzaPosition;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlWriter;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
@@ -42,9 +44,11 @@ final class ConnectorAcknowledgements {
     }
 
     /** Returns the answer to the handshake, followed by the announcements that had to wait for it. */
-    String answerHandshake(NodeId self, boolean hasLease) {
+    String answerHandshake(NodeId self, boolean hasLease, DomainJid component, DomainJid server) {
+        boolean isParent = server.domain().equals(ComponentAddresses.parent(component.domain()));
         String answer = "<handshake " + ConnectorProtocol.HANDSHAKE_ATTRIBUTE + "='1'"
                 + XmlWriter.attribute("node", self.value())
+                + (isParent ? "" : XmlWriter.attribute(ConnectorProtocol.SERVER_ATTRIBUTE, server.domain()))
                 + (hasLease ? XmlWriter.attribute(ConnectorProtocol.LEASE_ATTRIBUTE, "1") : "") + "/>" + early;
         early = null;
         return answer;

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
@@ -26,6 +27,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.diagnostics.journal.BridgeFailoverJournalEntry;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.console.Await;
@@ -106,12 +108,13 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         Set<String> leased = leases.all().keySet();
         List<String> addresses = new ArrayList<>();
         for (String name : callBridges.componentNames()) {
-            List<String> used = settings.domainNames().stream()
-                    .map(domain -> name + "." + domain)
+            List<String> used = ComponentAddresses.all(name, settings.domainNames()).stream()
                     .filter(each -> leased.contains(each) || cluster.directory().active(each) != null)
                     .toList();
             addresses.addAll(
-                    used.isEmpty() ? List.of(settings.domain() == null ? name : name + "." + settings.domain()) : used);
+                    used.isEmpty()
+                            ? List.of(settings.domain() == null ? name : ComponentAddresses.of(name, settings.domain()))
+                            : used);
         }
         leased.stream().filter(each -> !ConnectorLeases.isComponent(each)).forEach(addresses::add);
         return addresses;
@@ -120,10 +123,17 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
     /** @param name an address, a component's name, or a service account with or without its domain */
     private List<String> addressesOf(String name) throws ConsoleException {
         Pattern pattern = Pattern.compile(Pattern.quote(name) + "([.@/].*)?", Pattern.CASE_INSENSITIVE);
+        String component = ComponentArguments.name(cluster.tables(), name);
         List<String> all = addresses();
         List<String> found = all.contains(name)
                 ? List.of(name)
-                : all.stream().filter(pattern.asMatchPredicate()).toList();
+                : all.stream()
+                        .filter(pattern.asMatchPredicate())
+                        // A full address is not meant by its first label, which may be the name of another component.
+                        .filter(each -> each.equals(component)
+                                || !ComponentAddresses.isFullAddress(each)
+                                || !callBridges.isComponent(each))
+                        .toList();
         if (found.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,

@@ -13,6 +13,9 @@ public final class ConnectorProtocol {
     /** The attribute of a component's handshake that requests, and of the answer that grants, acknowledgements. */
     public static final String HANDSHAKE_ATTRIBUTE = "connector";
 
+    /** The attribute of a handshake's answer that names the component's server, unless that is its parent domain. */
+    public static final String SERVER_ATTRIBUTE = "server";
+
     /** The attribute of a component's handshake which says that the component will not learn of a lost connection. */
     public static final String TRANSPARENT_ATTRIBUTE = "transparent";
 
