@@ -1,5 +1,7 @@
-# Runs docker-jitsi-meet on a Trestle cluster instead of Prosody. Save this file as docker-compose.override.yml, beside
-# connector.conf and nginx-jitsi.conf. The manual's page "Run Jitsi Meet on Trestle" has the steps.
+---
+# Runs docker-jitsi-meet on a Trestle cluster instead of Prosody. It needs connector.conf and nginx-jitsi.conf in the same directory.
+# Append this file to docker-compose.override.yml, and also to docker-compose.yml, because a command with -f ignores the former.
+# Compose merges the YAML documents of a file in their order. The manual's page "Run Jitsi Meet on Trestle" has the steps.
 
 x-through-the-connector: &through-the-connector
     XMPP_SERVER: connector
@@ -45,6 +47,8 @@ services:
         environment: *through-the-connector
 
     # The image's site does not skip a node that is down or draining, so a second server in the same nginx does that.
+    # The image has no variable for the browsers' pings, so add this line to ${CONFIG}/web/custom-config.js:
+    #   config.xmppPing = {interval: 3000, timeout: 2000};
     web:
         environment:
             XMPP_BOSH_URL_BASE: http://127.0.0.1:5280

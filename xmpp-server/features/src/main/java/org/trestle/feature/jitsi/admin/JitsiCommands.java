@@ -45,6 +45,9 @@ public final class JitsiCommands implements Subsystem {
     /** Requires users to log in with an account; guests use a separate anonymous domain. */
     private static final String PASSWORDS = "--passwords";
 
+    /** The ping times of lib-jitsi-meet, in milliseconds. It resumes its session after two failed pings in a row. */
+    private static final String BROWSER_PING = "{interval: 3000, timeout: 2000}";
+
     private static final List<String> SERVICE_ACCOUNTS = List.of("focus", "jvb");
 
     /**
@@ -301,7 +304,12 @@ public final class JitsiCommands implements Subsystem {
                 .append(installation.rooms())
                 .append(", videobridges join ")
                 .append(installation.brewery())
-                .append(".\nSee docs/how-to/jitsi.md for the configuration of the web client, Jicofo and the "
+                .append(".\nSo that browsers soon notice a lost node, ")
+                .append(
+                        installation.equals(JitsiInstallation.of(installation.domain(), true))
+                                ? "add this line to web/custom-config.js: config.xmppPing = " + BROWSER_PING + ";"
+                                : "add this option to config.js: xmppPing: " + BROWSER_PING)
+                .append("\nSee docs/how-to/jitsi.md for the configuration of the web client, Jicofo and the "
                         + "videobridges;")
                 .append(" check the result with \"xmpp jitsi status\"\n")
                 .toString();

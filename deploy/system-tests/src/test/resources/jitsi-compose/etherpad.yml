@@ -1,0 +1,5 @@
+services:
+  etherpad:
+    image: etherpad
+    environment: [TITLE]
+    networks: [meet.jitsi]

@@ -1,0 +1,6 @@
+services:
+  transcriber:
+    image: transcriber
+    environment: [XMPP_SERVER, XMPP_PORT, BOSH_URL_PATTERN]
+    depends_on: [prosody]
+    networks: [meet.jitsi]
