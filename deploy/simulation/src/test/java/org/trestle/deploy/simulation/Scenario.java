@@ -102,9 +102,10 @@ final class Scenario {
         if (cluster.layout().hasSites()) {
             recordSites();
         }
-        boolean hasMixedLevels = world.chance(20);
-        if (hasMixedLevels) {
-            int older = world.chance(70) ? Cluster.LEVEL_READ_CONDITIONS : Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        boolean hasUnfencedNodes = false;
+        if (world.chance(20)) {
+            int older = chooseOlderLevel();
+            hasUnfencedNodes = older < Cluster.LEVEL_FENCED_DELIVERY;
             injected.add("MIXED_LEVELS_" + older);
             cluster.nodes().forEach(node -> node.level(world.chance(50) ? older : 0));
         }
@@ -112,7 +113,7 @@ final class Scenario {
         injected.add("BRIDGE_" + bridge);
         Workload workload =
                 new Workload(world, history, cluster, remote, theme == Theme.NEW_LOGIN || world.chance(50), bridge);
-        chooseHabits(workload, hasMixedLevels);
+        chooseHabits(workload, hasUnfencedNodes);
         if (theme == Theme.OVERLOAD || theme == Theme.NEW_LOGIN) {
             workload.sendOnlyChatMessages();
         }
@@ -128,7 +129,7 @@ final class Scenario {
         Patches.enableDefects();
         Mechanism.forgetReached();
         workload.start();
-        if (!hasMixedLevels) {
+        if (!hasUnfencedNodes) {
             world.after(0, 300, new WriteSkewRule(cluster)::race);
         }
         for (int episodes = 1 + world.random().nextInt(2);
@@ -185,7 +186,16 @@ final class Scenario {
                 this::leftovers);
     }
 
-    private void chooseHabits(Workload workload, boolean hasMixedLevels) {
+    /** Returns the feature level of the nodes that have not been upgraded yet. That of the last release is the most likely. */
+    private int chooseOlderLevel() {
+        int percentile = world.random().nextInt(100);
+        if (percentile < 50) {
+            return Cluster.LEVEL_FENCED_DELIVERY;
+        }
+        return percentile < 80 ? Cluster.LEVEL_READ_CONDITIONS : Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+    }
+
+    private void chooseHabits(Workload workload, boolean hasUnfencedNodes) {
         if (world.chance(25)) {
             injected.add("BUSY_SENDER");
             workload.makeOneSenderBusy();
@@ -196,8 +206,8 @@ final class Scenario {
             workload.planFlood();
         }
         ResendHabit habit = world.any(List.of(ResendHabit.values()));
-        // The nodes of earlier releases identify a stanza by its position in the stream.
-        if (habit != ResendHabit.NO_RESEND || !hasMixedLevels) {
+        // Below feature level 9, nodes identify a stanza by its position in the stream.
+        if (habit != ResendHabit.NO_RESEND || !hasUnfencedNodes) {
             injected.add(habit.name());
             workload.adopt(habit);
         }
