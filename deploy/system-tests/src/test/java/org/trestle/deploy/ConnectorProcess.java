@@ -17,6 +17,7 @@ final class ConnectorProcess implements AutoCloseable {
 
     private final Path directory;
     private final int componentPort;
+    private Path distribution = NodeProcess.DISTRIBUTION;
     private @Nullable Process process;
 
     /** @param bridges the call bridges that may connect */
@@ -42,6 +43,11 @@ final class ConnectorProcess implements AutoCloseable {
     /** Adds options to the section {@code trestle.connector}, from the next start. */
     void configure(String options) throws IOException {
         Files.writeString(config(), Files.readString(config()) + "trestle.connector { " + options + " }\n");
+    }
+
+    /** Selects another build, such as an earlier release, from the next start. */
+    void useDistribution(Path other) {
+        distribution = other;
     }
 
     /** Removes all nodes and fingerprints but the first from the configuration. */
@@ -75,11 +81,8 @@ final class ConnectorProcess implements AutoCloseable {
     /** @param wrapper the command prefix that selects the machine */
     void start(List<String> wrapper) throws IOException {
         List<String> command = new ArrayList<>(wrapper);
-        command.addAll(List.of(
-                NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
-                "connector",
-                "--config",
-                config().toString()));
+        command.addAll(
+                List.of(distribution.resolve("bin/trestle").toString(), "connector", "--config", config().toString()));
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
