@@ -120,7 +120,6 @@ final class PlaybookIT {
     @Test
     void upgradesTheLastReleaseUnderACall() throws Exception {
         PageScript.need();
-        onAll("apt-get install default-jre-headless"); // Ansible cannot install the Java that the last release names.
         example.usePlaybookOf(ReleasedBuild.LAST.distribution().resolve("conf/examples/ansible"));
         example.run(ReleasedBuild.LAST.debian());
         traffic.start(machines, example, scratch.resolve("connector"));

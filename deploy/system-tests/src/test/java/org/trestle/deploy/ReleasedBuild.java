@@ -21,9 +21,10 @@ enum ReleasedBuild {
     V0_3_0("69846306"),
     V1_0_0("6b32529a"),
     V1_1_0("a3c45704"),
-    V1_2_0("ccea2428");
+    V1_2_0("ccea2428"),
+    V1_3_0("ecafed2a");
 
-    static final ReleasedBuild LAST = V1_2_0;
+    static final ReleasedBuild LAST = V1_3_0;
 
     private final String commit;
 

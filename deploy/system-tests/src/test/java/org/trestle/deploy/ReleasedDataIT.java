@@ -1,6 +1,7 @@
 package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -45,7 +46,7 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    /** Shortly before the invitations in the data of feature levels 6 to 8 expire. */
+    /** Shortly before the invitations in the data of feature levels 6 to 9 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
     private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
@@ -282,7 +283,6 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void featureLevelEight() throws Exception {
         open("data-ccea2428.tar.gz");
         ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
@@ -294,27 +294,76 @@ final class ReleasedDataIT {
             assertOutputContains(nodes.get(0), "xmpp invite list", "a92e024e9b7b", "newcomer@trestle.test");
         }
         hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "ccea2428");
-        for (String file : List.of("settings-1.2.conf", "export-1.2.conf")) {
-            assertContains(
-                    Shell.run(
-                            NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
-                            "settings",
-                            "apply",
-                            directory.resolve(file).toString(),
-                            "--json",
-                            "--node",
-                            nodes.get(0).directory().toString()),
-                    "\"changed\":false");
+        assertChangesNothing("settings-1.2.conf");
+        assertChangesNothing("export-1.2.conf");
+        theReleasedConnectorConfigurationWorks();
+    }
+
+    @Test
+    void theBackupOfFeatureLevelEightIsRestored() throws Exception {
+        NodeProcess node = restore("data-ccea2428.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelEight(node);
+    }
+
+    @Test
+    @Tag("selection")
+    void featureLevelNine() throws Exception {
+        open("data-ecafed2a.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelNine(node);
         }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "cee41d7b2d18", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "ecafed2a");
+        assertChangesNothing("settings-1.2.conf");
+        // An apply would replace the released record, so these files are only compared.
+        assertContains(settings("diff", "export-1.2.conf", "--json"), "\"differs\":false");
+        assertContains(
+                settings("diff", "settings-1.3.conf", "--name", "office", "--prune-managed", "--json"),
+                "\"differs\":false");
+        prunesWhatTheReleasedRecordManages();
         theReleasedConnectorConfigurationWorks();
     }
 
     @Test
     @Tag("selection")
-    void theBackupOfFeatureLevelEightIsRestored() throws Exception {
-        NodeProcess node = restore("data-ccea2428.tar.gz");
+    void theBackupOfFeatureLevelNineIsRestored() throws Exception {
+        NodeProcess node = restore("data-ecafed2a.tar.gz");
         new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
-        hasTheSettingsOfLevelEight(node);
+        hasTheSettingsOfLevelNine(node);
+        prunesWhatTheReleasedRecordManages();
+    }
+
+    /** This version never applies the complete file, so only the record that the release has written names the space. */
+    private void prunesWhatTheReleasedRecordManages() throws Exception {
+        Path file = directory.resolve("settings-1.3.conf");
+        Files.writeString(file, Files.readString(file).replaceAll("(?m)^spaces .*", ""));
+        settings("apply", "settings-1.3.conf", "--name", "office", "--prune-managed");
+        String spaces = nodes.get(0).list("space", "list");
+        assertFalse(spaces.contains("Stand-up"), spaces);
+        assertContains(spaces, "Rückblick");
+        assertOutputContains(nodes.get(0), "xmpp callbridge list", "cb8", "cb9");
+    }
+
+    private void assertChangesNothing(String file) throws Exception {
+        assertContains(settings("apply", file, "--json"), "\"changed\":false");
+    }
+
+    /** Runs a command of {@code trestle settings}, which must succeed, with a file of the archive. */
+    private String settings(String verb, String file, String... options) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
+                "settings",
+                verb,
+                directory.resolve(file).toString(),
+                "--node",
+                nodes.get(0).directory().toString()));
+        command.addAll(List.of(options));
+        return Shell.run(command.toArray(String[]::new));
     }
 
     private void hasTheSettingsOfLevelSix(NodeProcess node) throws Exception {
@@ -329,6 +378,23 @@ final class ReleasedDataIT {
     private void hasTheSettingsOfLevelEight(NodeProcess node) throws Exception {
         hasTheGroupsAndPolicies(node, "eC0IGZmna3HC_n_QIgE0wA", "PdDqO86PtnQVtSJxAb1");
         hasTheGuestAndCallSettings(node, "xXleHuyqlf-ZQPoaNcINVw");
+        hasTheEntriesOfTheSettingsFile(node);
+    }
+
+    private void hasTheSettingsOfLevelNine(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "Bf0-hR9f1vDY5wwSSbbmSg", "fs3VXOcOwjkuZsioAb1");
+        hasTheGuestAndCallSettings(node, "aLkTHm-cKJlCOrBpioVozw");
+        hasTheEntriesOfTheSettingsFile(node);
+        assertOutputContains(node, "space show 4005", "Stand-up");
+        assertOutputContains(
+                node,
+                "xmpp callbridge list --show-secrets",
+                Files.readString(directory.resolve("cb8.secret")).strip());
+        String export = node.list("settings", "export");
+        assertTrue(export.matches("(?s).*\\bcb8 \\{[^}]*}[^}]*handover = true.*"), export);
+    }
+
+    private void hasTheEntriesOfTheSettingsFile(NodeProcess node) throws IOException {
         assertOutputContains(node, "space show 4004", "Rückblick", "bob@trestle.test");
         assertOutputContains(node, "turn credentials list", "gateway");
         assertOutputContains(

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The stored data that the released data directories of feature levels 5 to 7 and their backups have in common, as
+ * The stored data that the released data directories of feature levels 5 to 9 and their backups have in common, as
  * users and operators see it.
  */
 final class ReleasedStoreContent {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,6 +40,7 @@ final class UpgradeIT {
     private static final Pattern READ_ONLY =
             Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\",\"arguments\":\\[]");
     private static final String CALL_ID = "7007";
+    private static final String BRIDGE = "cb1." + TestCluster.DOMAIN;
     private static final int BRIDGE_STANZAS_PER_SECOND = 100;
     private static final long SEND_INTERVAL_MILLIS = 100;
 
@@ -56,6 +58,12 @@ final class UpgradeIT {
     @Test
     void rollingUpgradeFromTheLastReleaseLosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
         rollingUpgradeLosesNothing(ReleasedBuild.LAST);
+    }
+
+    @Test
+    @Tag("extended")
+    void rollingUpgradeFrom120LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
+        rollingUpgradeLosesNothing(ReleasedBuild.V1_2_0);
     }
 
     @Test
@@ -109,6 +117,60 @@ final class UpgradeIT {
         assertDataIsKept();
         assertRoomIsKept();
         assertCommandsAreKept(commands);
+    }
+
+    @Test
+    void theConnectorOfTheLastReleaseSurvivesAnUpgradeAndFormsAPairWithANewOne() throws Exception {
+        Path earlier = ReleasedBuild.LAST.distribution();
+        form(earlier);
+        String secret = cluster.addBridge("cb1");
+        ConnectorProcess released = closing.add(new ConnectorProcess(cluster.node(1), "released", "cb1"));
+        released.useDistribution(earlier);
+        released.start();
+        TestComponent program = connectProgram(released, secret);
+
+        for (NodeProcess node : cluster.nodes()) {
+            RestartTraffic.drain(node);
+            node.stop();
+            startUpgraded(node);
+            cluster.awaitHealthy();
+            exchangeMessages(program, "with " + node + " upgraded");
+        }
+        awaitVersions(cluster.node(3), ReleasedBuild.LAST);
+
+        ConnectorProcess current = closing.add(new ConnectorProcess(cluster.node(1), "current", "cb1"));
+        current.start();
+        released.close();
+        exchangeMessages(connectProgram(current, secret), "after a takeover by the new connector");
+        released.start();
+        current.close();
+        exchangeMessages(connectProgram(released, secret), "after a takeover by the released connector");
+    }
+
+    /** Connects a call bridge that answers pings, and waits until its connector has the lease. */
+    private TestComponent connectProgram(ConnectorProcess connector, String secret) throws IOException {
+        TestComponent program = closing.add(
+                TestComponent.connect(new InetSocketAddress("127.0.0.1", connector.componentPort()), BRIDGE, secret));
+        program.onStanza(stanza -> {
+            if (stanza.firstChild().equals("ping")) {
+                try {
+                    program.send("<iq type='result' id='" + stanza.id() + "' from='" + BRIDGE + "' to='" + stanza.from()
+                            + "'/>");
+                } catch (IOException closed) {
+                    throw new UncheckedIOException(closed);
+                }
+            }
+        });
+        return program;
+    }
+
+    private void exchangeMessages(TestComponent program, String text) throws Exception {
+        try (TestClient erin = TestClient.login(cluster.node(1), "erin", "erin", "r")) {
+            program.message(erin.jid().toString(), UUID.randomUUID().toString(), text);
+            erin.awaitBody(text);
+            erin.message(BRIDGE, text);
+            program.awaitText(text);
+        }
     }
 
     /** The earlier release must read what the new one has written, and the new one must accept the gap in its own files. */
