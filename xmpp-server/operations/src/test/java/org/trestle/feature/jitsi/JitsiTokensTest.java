@@ -3,18 +3,24 @@ package org.trestle.feature.jitsi;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import org.jose4j.jwt.JwtClaims;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.jitsi.token.TokenMechanisms;
 import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.jitsi.token.TokenSettings.KeyType;
 import org.trestle.feature.jitsi.token.Tokens;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.server.Conference;
+import org.trestle.server.TestCluster;
 import org.trestle.server.WebServers;
 import org.trestle.server.WebWire;
 import org.trestle.server.Wire;
@@ -105,6 +111,27 @@ final class JitsiTokensTest extends WebServers {
                             "<presence [^>]*type='error'.*<not-allowed .*your token is for the meetings of another tenant.*");
             ann.send(plain.replace("conference.", "conference.school.")).until("<presence [^>]*type='error'" + notYet);
         }
+    }
+
+    /** A gateway's addresses stand for the users of another network, who have no token. */
+    @Test
+    void aCallBridgeNeedsNoTokenButAGatewayDoes() throws Exception {
+        TestCluster.await(new ReplicatedCallBridgeStore(cluster.node(0).tables, new SecureRandom())
+                .gateways()
+                .add("irc", Secret.of("secret-of-irc")));
+
+        assertTrue(refusalOfJoin("irc").contains("require a token"));
+        assertTrue(refusalOfJoin("cb1").contains("Room creation is restricted")); // No focus is connected.
+    }
+
+    private String refusalOfJoin(String component) throws Exception {
+        Jid user = Jid.of("ann@" + component + "." + TestCluster.DOMAIN + "/x");
+        return cluster.node(0)
+                .component(component)
+                .send(Presence.of(Presence.Type.AVAILABLE, user, Jid.of(ROOM + "/ann")))
+                .expect()
+                .content()
+                .xml();
     }
 
     /** Jitsi Meet percent-encodes the name of a meeting in the room's JID. */

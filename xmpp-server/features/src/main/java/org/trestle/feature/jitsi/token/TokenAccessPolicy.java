@@ -37,13 +37,15 @@ public record TokenAccessPolicy(FeatureServices services) {
 
     /**
      * Returns whether a JID may use the installation. Call bridges are admitted, because the operator has authorized
-     * them for every domain.
+     * them for every domain. A gateway is not, because its addresses stand for the users of another network.
      */
     boolean admits(String installation, Jid user) {
         UserSession session = session(user);
         return session != null
                 ? admits(installation, session)
-                : terms(installation) == null || services.cluster().directory().active(user.domain()) != null;
+                : terms(installation) == null
+                        || (services.componentNames().isCallBridge(user.domain())
+                                && services.cluster().directory().active(user.domain()) != null);
     }
 
     /** Returns whether the user has logged in to the installation's domain with a token or an account. */
