@@ -12,6 +12,7 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.FullJid;
@@ -397,11 +398,19 @@ public final class Router implements StanzaRouter {
     }
 
     private @Nullable StanzaError forward(Stanza stanza, Jid originator, ForwardedSource source) {
+        // One connection of a component receives the copies for all its addresses, and would take them for duplicates.
+        boolean needsOwnSequence = source.index() > 0
+                && domainClassifier.of(Envelope.recipient(stanza).domain()) == DomainKind.COMPONENT;
+        String sequenceId = needsOwnSequence
+                ? new SequenceId(source.sequenceId())
+                        .inQueue("copy" + source.index())
+                        .text()
+                : source.sequenceId();
         Envelope envelope = new Envelope(
                 stanza,
                 null,
                 0,
-                source.sequenceId(),
+                sequenceId,
                 source.sequenceNumber(),
                 source.sender().mayBeResending(),
                 null);
