@@ -62,6 +62,8 @@ import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
+import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -71,6 +73,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.policy.OpenedAddressStore;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Several servers in one process, with the real router, sessions and components on an in-memory log and bus. */
 public final class TestCluster implements AutoCloseable {
@@ -353,6 +356,15 @@ public final class TestCluster implements AutoCloseable {
 
         public Peer component(String name, String secret) throws Exception {
             return Peer.attach(this, TestCluster.this.loop(), DomainJid.of(name + "." + DOMAIN), secret);
+        }
+
+        /** Connects a component behind a connector, which asks for the lease or renews it. */
+        public Peer connector(String name, String link, boolean isRenewal) throws Exception {
+            Peer peer = new Peer(TestCluster.this.loop(), DomainJid.of(name + "." + DOMAIN));
+            peer.usesConnector = true;
+            peer.connectorHandshake = new ConnectorHandshake(link, StanzaPosition.START);
+            peer.leaseRequest = new LeaseRequest(link, link, isRenewal);
+            return peer.attach(this, "secret-of-" + name);
         }
 
         public Priority priorityOf(Jid address) {

@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Principal;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -21,10 +22,15 @@ public interface ConnectedPeer extends StanzaSource, ResumptionHooks {
     Jid address();
 
     /**
-     * Returns the ID under which this peer occupies rooms. It differs from {@link #id} only for a connector, whose
+     * Returns the ID of the session to which this peer's occupants belong. It differs from {@link #id} only for a connector, whose
      * {@linkplain ConnectorSessions session} outlasts its connections.
      */
     String sessionId();
+
+    /** Returns whether this is a component, which may act for any number of addresses in its domain. */
+    default boolean isComponent() {
+        return address() instanceof DomainJid && !FederationGateway.isRemoteSession(sessionId());
+    }
 
     /** Returns the principal to which this peer's work is charged. */
     @Override

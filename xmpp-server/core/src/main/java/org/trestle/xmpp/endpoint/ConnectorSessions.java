@@ -60,6 +60,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
 
     private static final class Session {
         final Queue<KeptStanza> kept = new ArrayDeque<>();
+        final SharedPayloadCounter sizes = new SharedPayloadCounter();
         long bytes;
         StanzaPosition last = StanzaPosition.START;
         StanzaPosition lastDiscarded = StanzaPosition.START;
@@ -160,8 +161,12 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
         }
     }
 
-    /** Returns the session's newest connection if this node has it, and otherwise null. */
-    public @Nullable Endpoint newestHere(String id) {
+    /** Returns the endpoint through which this node serves the session of any peer, or null if another node does. */
+    public @Nullable Endpoint endpointHere(String id) {
+        return isSession(id) ? newestHere(id) : endpoints.get(id);
+    }
+
+    private @Nullable Endpoint newestHere(String id) {
         ComponentConnectionEntry newest = newestConnection(id);
         return newest == null ? null : endpoints.get(newest.connection());
     }
@@ -174,7 +179,8 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
         return id.substring(Endpoint.COMPONENT_AUDIENCE.length(), id.indexOf('/'));
     }
 
-    private @Nullable ComponentConnectionEntry newestConnection(String id) {
+    /** Returns the connection that receives the stanzas of the session, or null if it has none. */
+    public @Nullable ComponentConnectionEntry newestConnection(String id) {
         String domain = domainOf(id);
         for (ComponentConnectionEntry connection : directory.attachments(domain)) {
             if (sessionOf(domain, connection.connection()).equals(id)) {
@@ -197,7 +203,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
             session.last = session.last.next(entry);
             KeptStanza next = new KeptStanza(stanza, session.last, author);
             session.kept.add(next);
-            resize(session, stanza.footprint());
+            resize(session, session.sizes.add(stanza));
             if (session.receiver != null) {
                 deliver(session.receiver, List.of(next));
             }
@@ -205,7 +211,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
                 Session largest = Collections.max(sessions.values(), Comparator.comparingLong(each -> each.bytes));
                 KeptStanza oldest = largest.kept.remove();
                 largest.lastDiscarded = oldest.position;
-                resize(largest, -oldest.stanza.footprint());
+                resize(largest, -largest.sizes.remove(oldest.stanza));
             }
         }
     }

@@ -281,6 +281,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         if (congestion.isSlow() && isKeepingUp()) {
             congestion.clear();
         }
+        outbox.onWritable();
         onPeerProgress();
     }
 
@@ -715,6 +716,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     public final void closeGracefully(StreamError error) {
         if (isOpen()) {
             state = State.HALF_CLOSED;
+            outbox.discardBacklog();
             onDisconnected();
             stream.closeAfterInFlight(error);
             updateReading();
@@ -736,6 +738,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
             congestion.resumeSources();
             backpressure.clear();
             outbox.setCsiQueue(null);
+            outbox.discardBacklog();
             stateChanged();
             onClosed();
         }

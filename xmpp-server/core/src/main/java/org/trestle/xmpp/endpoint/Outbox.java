@@ -1,6 +1,8 @@
 package org.trestle.xmpp.endpoint;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
@@ -43,6 +45,9 @@ public final class Outbox {
     private final CongestionTracker congestion;
     private final EndpointContext context;
     private @Nullable CsiQueue queue;
+
+    /** Null unless stanzas wait for a component. Other threads only ask whether it has ended. */
+    private volatile @Nullable OutputBacklog backlog;
 
     Outbox(Endpoint endpoint, OutboundQueueLimiter admission, CongestionTracker congestion, EndpointContext context) {
         this.endpoint = endpoint;
@@ -118,7 +123,14 @@ public final class Outbox {
         if (!endpoint.isOpen()) {
             return Delivery.CLOSED;
         }
-        if (!congestion.admits(stanza) || (!refusable && !admission.admitsMandatory(stanza))) {
+        boolean isFromLog = source == null && origin.logPosition().index() != 0;
+        if (backlog == null && isFromLog && congestion.isSlow() && endpoint.isComponent()) {
+            backlog = new OutputBacklog();
+        }
+        OutputBacklog waiting = backlog;
+        boolean fits = ((waiting != null && isFromLog) || congestion.admits(stanza))
+                && (refusable || admission.admitsMandatory(stanza));
+        if (!fits || (waiting != null && !waiting.add(stanza, copy, origin))) {
             if (refusable) {
                 return Delivery.REFUSED;
             }
@@ -127,6 +139,72 @@ public final class Outbox {
             }
             return Delivery.FULL;
         }
+        if (waiting == null) {
+            return write(stanza, source, copy, origin);
+        }
+        endpoint.stateChanged();
+        congestion.afterWrite(source);
+        return Delivery.ACCEPTED;
+    }
+
+    /** Records that a stanza was deliberately not delivered; see {@link Endpoint#recordSkipped}. */
+    public void skip(StanzaOrigin origin) {
+        OutputBacklog waiting = backlog;
+        if (waiting == null) {
+            endpoint.recordSkipped(origin);
+        } else {
+            waiting.addSkipped(origin);
+        }
+    }
+
+    /** Completes when the stanzas that wait for a slow component have been written to its stream. Thread-safe. */
+    public CompletionStage<Void> awaitBacklog() {
+        OutputBacklog waiting = backlog;
+        return waiting == null ? CompletableFuture.completedFuture(null) : waiting.ended();
+    }
+
+    /** Continues with the backlog in a task of its own, because the stream may report its progress in the middle of a write. */
+    void onWritable() {
+        if (backlog != null) {
+            endpoint.runLater(this::writeBacklog);
+        }
+    }
+
+    private void writeBacklog() {
+        OutputBacklog waiting = backlog;
+        if (waiting == null) {
+            return;
+        }
+        while (!waiting.isEmpty() && !congestion.isSlow() && endpoint.isOpen()) {
+            OutputBacklog.Entry next = waiting.remove();
+            Stanza stanza = next.stanza();
+            if (stanza == null) {
+                endpoint.recordSkipped(next.origin());
+            } else {
+                write(stanza, null, next.copy(), next.origin());
+            }
+        }
+        if (waiting.isEmpty()) {
+            discardBacklog();
+        }
+        endpoint.stateChanged();
+    }
+
+    /** The senders' nodes resend the direct stanzas to the next connection, and a connector gets the room stanzas there too. */
+    void discardBacklog() {
+        OutputBacklog waiting = backlog;
+        if (waiting != null) {
+            backlog = null;
+            waiting.end();
+        }
+    }
+
+    private long backlogBytes() {
+        OutputBacklog waiting = backlog;
+        return waiting == null ? 0 : waiting.bytes();
+    }
+
+    private Delivery write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
         if (!endpoint.write(stanza, source, copy, origin)) {
             return Delivery.CLOSED;
         }
@@ -139,11 +217,12 @@ public final class Outbox {
     }
 
     private boolean omits(Stanza stanza, Jid author) {
+        boolean isBacklogLong = backlogBytes() > OutputBacklog.MAX_BYTES / 2;
         boolean omit = endpoint.priority() != Priority.ANONYMOUS
-                && !admission.isShort()
+                && (isBacklogLong || (backlog == null && !admission.isShort()))
                 && !isSmallDeparture(stanza)
                 && context.priorities().of(author) == Priority.ANONYMOUS
-                && !admission.admitsFromRoom(stanza);
+                && (isBacklogLong || !admission.admitsFromRoom(stanza));
         if (omit) {
             context.meters().omitted();
         }
@@ -178,7 +257,7 @@ public final class Outbox {
     }
 
     long deferredBytes() {
-        return queue == null ? 0 : queue.footprint();
+        return (queue == null ? 0 : queue.footprint()) + backlogBytes();
     }
 
     private void flush(CsiQueue deferred) {

@@ -163,6 +163,6 @@ public final class JitsiServiceContext {
     }
 
     private @Nullable ConnectedPeer endpoint(Occupant occupant) {
-        return context.services().endpoints().get(occupant.session());
+        return context.services().delivery().connectors().endpointHere(occupant.peerSession());
     }
 }

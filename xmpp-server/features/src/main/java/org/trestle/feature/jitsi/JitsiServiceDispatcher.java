@@ -146,8 +146,8 @@ public final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler 
         if (service.ignores(element)) {
             return;
         }
-        BareJid room = room(element.attribute("room"), installation, sender);
-        Occupant participant = room == null ? null : rooms.occupant(room, sender.id());
+        BareJid room = room(element.attribute("room"), installation, message, sender);
+        Occupant participant = room == null ? null : rooms.senderOf(room, message, sender);
         if (room == null || participant == null) {
             refuse(sender, message, NOT_IN_MEETING);
             return;
@@ -161,7 +161,7 @@ public final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler 
         }
         CompletionStage<Void> handled = requestsByMeeting.submit(room, sender.loop(), () -> {
             List<CompletableFuture<?>> changes = new ArrayList<>();
-            Occupant occupant = sender.isClosed() ? null : rooms.occupant(room, sender.id());
+            Occupant occupant = sender.isClosed() ? null : rooms.senderOf(room, message, sender);
             if (occupant == null) {
                 refuse(sender, message, NOT_IN_MEETING);
             } else {
@@ -192,22 +192,23 @@ public final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler 
      * The candidates are, in this order: the room named in the request, the room named in the URL of the sender's
      * connection, and any other meeting of the sender. The last case finds breakout rooms, which the URL does not name.
      */
-    private @Nullable BareJid room(@Nullable String named, JitsiInstallation installation, ConnectedPeer sender) {
+    private @Nullable BareJid room(
+            @Nullable String named, JitsiInstallation installation, Message message, ConnectedPeer sender) {
         if (named != null
                 && Jid.parse(named) instanceof BareJid room
                 && isMeeting(installation, room)
-                && rooms.occupant(room, sender.id()) != null) {
+                && rooms.senderOf(room, message, sender) != null) {
             return room;
         }
         if (sender instanceof UserSession session && !session.query().room().isEmpty()) {
             BareJid room =
                     installation.meeting(session.query().room(), session.query().prefix());
-            if (room != null && isMeeting(installation, room) && rooms.occupant(room, sender.id()) != null) {
+            if (room != null && isMeeting(installation, room) && rooms.senderOf(room, message, sender) != null) {
                 return room;
             }
         }
-        return rooms.roomsOf(sender.id()).stream()
-                .filter(each -> isMeeting(installation, each))
+        return rooms.roomsOf(sender.sessionId()).stream()
+                .filter(each -> isMeeting(installation, each) && rooms.senderOf(each, message, sender) != null)
                 .findFirst()
                 .orElse(null);
     }

@@ -65,7 +65,8 @@ public final class MeetingData {
     /** Returns a view of this data whose changes count against the storage quota of the request's sender. */
     public MeetingData chargedTo(ParticipantServiceRequest request) {
         Occupant sender = request.sender();
-        return request.installation().isServiceAccount(sender.jid())
+        // The quota ends with a client's session. A component's addresses are limited by the memory of each meeting.
+        return request.installation().isServiceAccount(sender.jid()) || Occupant.sharesPeer(sender.session())
                 ? this
                 : new MeetingData(tables, rooms, table, quota, sender.session(), suffix);
     }

@@ -10,6 +10,7 @@ import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.muc.commit.ComponentPresencePacer;
 import org.trestle.feature.muc.commit.JoinScheduler;
 import org.trestle.feature.muc.commit.LargeStanzaRateLimiter;
 import org.trestle.feature.muc.commit.RoomBacklogLimiter;
@@ -86,8 +87,8 @@ public final class MucFeature implements Feature {
         Timers timers = context.services().timers();
         MucServiceDomains services =
                 new MucServiceDomains(cluster.tables(), context.services().domains());
-        RoomStore store =
-                new RoomStore(cluster.tables(), timers, context.services().registry());
+        RoomStore store = new RoomStore(
+                cluster.tables(), cluster::level, timers, context.services().registry());
         FeatureServices featureServices = context.services();
         RoomMemoryQuotaCalculator costModel =
                 new RoomMemoryQuotaCalculator(cluster.tables(), store, featureServices.priorities());
@@ -102,12 +103,14 @@ public final class MucFeature implements Feature {
         RoomBroadcaster broadcaster =
                 new RoomBroadcaster(store, context.services().endpoints(), context.route(), delivery);
         RoomCommitter committer = new RoomCommitter(
+                store,
                 log,
                 router,
                 delivery.commits(),
                 writer,
                 new RoomBacklogLimiter(featureServices.registry()),
-                new LargeStanzaRateLimiter(timers::nanos));
+                new LargeStanzaRateLimiter(timers::nanos),
+                new ComponentPresencePacer(featureServices, store));
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
         RemoteOccupantLimiter remoteOccupants = new RemoteOccupantLimiter(store, delivery.federation());
         RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names, remoteOccupants);

@@ -36,8 +36,10 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /** The API through which other features read rooms and act as the room service. Thread-safe. */
 public final class Rooms {
@@ -147,12 +149,17 @@ public final class Rooms {
         return store.at(room).occupantOf(session);
     }
 
+    /** Returns the occupant that has sent a stanza, or null if the sender is not in the room. */
+    public @Nullable Occupant senderOf(BareJid room, Stanza stanza, ConnectedPeer peer) {
+        return occupant(room, store.sessionOf(room, stanza, peer));
+    }
+
     /** Returns what the room's rules would add to a user's next presence. Only the node of the user's session knows that. */
     public Payload additionsToPresence(BareJid room, Jid user) {
         return Payload.of(store.rules(room.domain()).presence(room, user, new byte[0]));
     }
 
-    /** Returns the rooms that the session is in. */
+    /** Returns the rooms in which the session of a peer has an occupant. */
     public List<BareJid> roomsOf(String session) {
         return store.roomsOf(session).stream().map(LiveRoom::address).toList();
     }

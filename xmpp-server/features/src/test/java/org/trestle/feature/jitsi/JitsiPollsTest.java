@@ -12,12 +12,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.json.Json;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
@@ -95,6 +101,28 @@ final class JitsiPollsTest {
                         Map.of("name", "yes"),
                         Map.of("name", "no", "voters", List.of(Map.of("id", nick(bob), "name", "")))),
                 poll.get("answers"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void eachAddressOfAComponentIsAParticipant(boolean usesConnector) throws Exception {
+        Peer phones = usesConnector
+                ? meet.cluster.node(1).connector("cb1", "link", false)
+                : meet.cluster.node(1).component("cb1");
+        Function<String, Jid> address = name -> Jid.of(name + "@" + phones.jid + "/x");
+        for (String name : List.of("ann", "ben")) {
+            phones.send(Presence.of(Presence.Type.AVAILABLE, address.apply(name), ROOM.withResource(name)));
+            until(alice, ROOM + "/" + name);
+        }
+        meet.cluster.settleAll();
+        phones.drained();
+
+        phones.send(Message.of(Message.Type.NORMAL, address.apply("cid"), Jid.of(POLLS), jsonMessage(ASKED)));
+        assertTrue(phones.expect().isError());
+        phones.send(Message.of(Message.Type.NORMAL, address.apply("ben"), Jid.of(POLLS), jsonMessage(ASKED)));
+        assertEquals("ben", json(alice, "polls").get("senderId"));
+        assertEquals(address.apply("ann"), phones.expect().to());
+        assertEquals(address.apply("ben"), phones.expect().to());
     }
 
     @Test

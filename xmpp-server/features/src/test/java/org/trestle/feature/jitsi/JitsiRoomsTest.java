@@ -311,6 +311,32 @@ final class JitsiRoomsTest {
         assertEquals("well", now.expect().id());
     }
 
+    /** Two bridges have the same account, and an operator may have given both the same nickname. */
+    @Test
+    void liveBridgeStaysInTheBreweryWhenAnotherTakesItsNickname() throws Exception {
+        Jid brewery = Jid.of("jvbbrewery@internal.auth." + Conference.DOMAIN);
+        until(enter(meet.focus, brewery, "focus"), brewery + "/focus");
+        Peer first = meet.serviceAccount(0, "jvb");
+        until(enter(first, brewery, "one"), brewery + "/one");
+        Peer second = Peer.bind(meet.cluster.node(1), meet.cluster.loop(), (BareJid) first.jid.bare(), "other");
+        until(enter(second, brewery, "one"), brewery + "/one");
+
+        assertEquals(
+                Iq.Type.RESULT,
+                ask(
+                                first,
+                                Iq.Type.GET,
+                                Jid.of(brewery + "/one"),
+                                Element.of("ping", "urn:xmpp:ping").build())
+                        .type());
+        second.closeStream();
+        meet.cluster.timers.advance(Duration.ofSeconds(1));
+        meet.cluster.settleAll();
+        first.drained();
+        meet.focus.send(Iq.of(Iq.Type.GET, null, Jid.of(brewery + "/one"), "well", query(INFO)));
+        first.expectIq(Iq.Type.GET, "well");
+    }
+
     @Test
     void serviceAccountDoesNotReplaceAnotherAccount() throws Exception {
         meet.meet("standup", alice);

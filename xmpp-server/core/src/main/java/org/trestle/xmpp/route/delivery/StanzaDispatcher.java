@@ -345,7 +345,7 @@ public final class StanzaDispatcher {
 
     private static void skipped(Endpoint endpoint, Envelope envelope) {
         if (envelope.isTracked()) {
-            endpoint.onLoop(() -> endpoint.recordSkipped(envelope));
+            endpoint.onLoop(() -> endpoint.outbox().skip(envelope));
         }
     }
 

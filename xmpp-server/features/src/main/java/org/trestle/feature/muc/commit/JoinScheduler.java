@@ -118,7 +118,8 @@ public final class JoinScheduler {
         Timers.Timer timeout = loopTimers.after(MAX_DURATION, () -> released.complete(null));
         released.thenRun(timeout::cancel);
         LiveRoom live = store.at(room);
-        if (!live.isLarge()) {
+        // The joins of a component's addresses follow each other, so a delay would put no two of them into one batch.
+        if (!live.isLarge() || sender.isComponent()) {
             completed.thenRun(() -> released.complete(null));
             now.run();
             return;

@@ -18,6 +18,7 @@ import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.feature.muc.store.RoomLog;
+import org.trestle.feature.muc.store.RoomStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -46,20 +47,26 @@ public final class RoomCommitter {
 
     private static final CompletionStage<Void> NOTHING = CompletableFuture.completedFuture(null);
 
+    private final RoomStore store;
     private final RoomLog log;
     private final StanzaRouter router;
     private final CommitBatcher batcher;
     private final QuotaCheckingRoomWriter writer;
     private final RoomBacklogLimiter backlog;
     private final LargeStanzaRateLimiter rate;
+    private final ComponentPresencePacer pacer;
 
     public RoomCommitter(
+            RoomStore store,
             RoomLog log,
             StanzaRouter router,
             CommitBatcher batcher,
             QuotaCheckingRoomWriter writer,
             RoomBacklogLimiter backlog,
-            LargeStanzaRateLimiter rate) {
+            LargeStanzaRateLimiter rate,
+            ComponentPresencePacer pacer) {
+        this.store = store;
+        this.pacer = pacer;
         this.rate = rate;
         this.writer = writer;
         this.backlog = backlog;
@@ -79,7 +86,7 @@ public final class RoomCommitter {
     public CompletionStage<Void> change(Stanza stanza, ConnectedPeer sender, Decision decision, Runnable done) {
         Request request = new Request(stanza, sender, decision, false, done);
         backlog.track(stanza, sender, request.completed);
-        request.attempt(false);
+        pacer.run(stanza, sender, () -> request.attempt(false));
         return request.completed;
     }
 
@@ -87,13 +94,16 @@ public final class RoomCommitter {
     public void join(Stanza stanza, ConnectedPeer sender, BareJid room, JoinScheduler joins, Decision decision) {
         Request request = new Request(stanza, sender, decision, false, () -> {});
         backlog.track(stanza, sender, request.completed);
-        joins.schedule(
-                room,
+        pacer.run(
                 stanza,
                 sender,
-                request.completed,
-                () -> request.attempt(false),
-                refused -> refuse(stanza, sender, refused));
+                () -> joins.schedule(
+                        room,
+                        stanza,
+                        sender,
+                        request.completed,
+                        () -> request.attempt(false),
+                        refused -> refuse(stanza, sender, refused)));
     }
 
     /**
@@ -174,7 +184,8 @@ public final class RoomCommitter {
             CompletionStage<Tables.Outcome> written;
             batcher.flush(sender.loop());
             try {
-                written = write(sender, () -> reads.decide(decision::decide), change -> log.append(change, sender));
+                written = write(
+                        stanza, sender, () -> reads.decide(decision::decide), change -> log.append(change, sender));
             } catch (RoomException refused) {
                 if (caughtUp) {
                     return CompletableFuture.failedFuture(refused);
@@ -231,11 +242,16 @@ public final class RoomCommitter {
 
     /** Computes and submits the change. Returns null if nothing changes. */
     private @Nullable CompletionStage<Tables.Outcome> write(
-            ConnectedPeer sender, Decision decision, Function<Change, CompletionStage<Tables.Outcome>> submit)
+            Stanza stanza,
+            ConnectedPeer sender,
+            Decision decision,
+            Function<Change, CompletionStage<Tables.Outcome>> submit)
             throws RoomException {
         try {
             Change change = decision.decide();
-            return change == null ? null : writer.admit(change, sender.priority(), sender.sessionId(), submit);
+            return change == null
+                    ? null
+                    : writer.admit(change, sender.priority(), store.sessionOf(stanza, sender), submit);
         } catch (IllegalArgumentException | UncheckedIOException tooLong) {
             throw tooLong();
         }
@@ -271,7 +287,7 @@ public final class RoomCommitter {
             Stanza stanza, ConnectedPeer sender, StreamPosition position, boolean largeRoom, Decision decision) {
         CompletionStage<Tables.Outcome> written;
         try {
-            written = write(sender, decision, change -> commit(change, sender, largeRoom));
+            written = write(stanza, sender, decision, change -> commit(change, sender, largeRoom));
         } catch (RoomException refused) {
             refuseAt(position, stanza, sender, refused);
             return NOTHING;

@@ -1,7 +1,9 @@
 package org.trestle.feature.muc.delivery;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ import org.trestle.feature.muc.occupantid.OccupantIds;
 import org.trestle.feature.muc.store.RoomHistory;
 import org.trestle.feature.muc.store.RoomStore;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
@@ -126,7 +129,7 @@ public final class RoomBroadcaster {
             store.archive().remove(live, archiveId);
         }
         if (live.room() == null || !permitted) {
-            bounce(live, groupMessage);
+            bounce(live, groupMessage, occupant);
             return;
         }
         history.noteMessage(live, row, archiveId);
@@ -158,7 +161,7 @@ public final class RoomBroadcaster {
     }
 
     /** Bounces a message whose sender left the room or lost voice before the message was committed. */
-    private void bounce(LiveRoom live, GroupMessage groupMessage) {
+    private void bounce(LiveRoom live, GroupMessage groupMessage, @Nullable Occupant occupant) {
         Endpoint sender = delivery.endpointOf(groupMessage.session());
         Stanza error = StanzaError.of(
                         Condition.NOT_ACCEPTABLE,
@@ -166,7 +169,8 @@ public final class RoomBroadcaster {
                 .error(new Message(
                         Message.Type.GROUPCHAT, live.address(), null, empty(groupMessage.id()), null, Payload.EMPTY));
         if (sender != null && error != null) {
-            delivery.sendLocally(sender, error.withTo(sender.address()));
+            Jid address = occupant == null ? Occupant.addressIn(groupMessage.session()) : occupant.jid();
+            delivery.sendLocally(sender, error.withTo(address == null ? sender.address() : address));
         }
     }
 
@@ -213,7 +217,7 @@ public final class RoomBroadcaster {
         Urgency when = live.isLarge() ? Urgency.WITH_OTHERS : Urgency.NOW;
         if (delivery.isServedHere(occupant)) {
             List<Stanza> all = new ArrayList<>();
-            for (Occupant other : live.occupants()) {
+            for (Occupant other : othersInOrder(live, occupant)) {
                 if (other.primary()
                         && !other.nick().equals(occupant.nick())
                         && live.isVisible(other)
@@ -233,6 +237,18 @@ public final class RoomBroadcaster {
         }
         store.listeners(
                 each -> each.onJoined(live.address(), occupant, delivery.endpointOf(occupant.session()) != null));
+    }
+
+    /**
+     * A connector recognizes a stanza by its position, so all nodes must list the occupants alike. A node that has restarted does
+     * not know the order of the joins. Nodes of an earlier release never serve an occupant that shares its peer.
+     */
+    private static Collection<Occupant> othersInOrder(LiveRoom live, Occupant newcomer) {
+        return ConnectorSessions.isSession(newcomer.session()) && Occupant.sharesPeer(newcomer.session())
+                ? live.occupants().stream()
+                        .sorted(Comparator.comparing(Occupant::nick))
+                        .toList()
+                : live.occupants();
     }
 
     private void changed(LiveRoom live, PresenceChanged changed, RoomEventSourceStanza origin) {

@@ -3,6 +3,7 @@ package org.trestle.feature.muc.delivery;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -188,7 +189,7 @@ final class RoomDelivery {
         queue.closeAll();
         Audience found = new Audience(occupants, changes, new LinkedHashMap<>(), new ArrayList<>());
         for (Occupant each : occupants) {
-            Endpoint here = endpoints.get(each.session());
+            Endpoint here = endpoints.get(each.peerSession());
             if (here != null) {
                 found.here
                         .computeIfAbsent(here.loop(), loop -> new ArrayList<>())
@@ -198,6 +199,8 @@ final class RoomDelivery {
                 found.replicated.add(each);
             }
         }
+        // A connector recognizes a stanza by its position, so all nodes must serve its addresses in the same order.
+        found.replicated.sort(Comparator.comparing(each -> Occupant.sharesPeer(each.session()) ? each.session() : ""));
         last = found;
         return found;
     }
@@ -205,9 +208,7 @@ final class RoomDelivery {
     /** Returns the endpoint through which this node serves a session, or null if another node does. */
     @Nullable
     Endpoint endpointOf(String session) {
-        return ConnectorSessions.isSession(session)
-                ? delivery.connectors().newestHere(session)
-                : endpoints.get(session);
+        return delivery.connectors().endpointHere(Occupant.peerSessionOf(session));
     }
 
     /** Returns whether any occupant of the room {@linkplain #isServedHere is served here}. */
@@ -218,7 +219,7 @@ final class RoomDelivery {
 
     /** Returns whether the occupant is connected to this node, or this node is the standby for its session. */
     boolean isServedHere(Occupant occupant) {
-        return endpoints.get(occupant.session()) != null || isReplicatedHere(occupant);
+        return endpoints.get(occupant.peerSession()) != null || isReplicatedHere(occupant);
     }
 
     /**
@@ -241,7 +242,7 @@ final class RoomDelivery {
 
     void send(Occupant occupant, List<Stanza> all, Urgency urgency) {
 
-        Endpoint here = endpoints.get(occupant.session());
+        Endpoint here = endpoints.get(occupant.peerSession());
         if (here == null || needsBackup(occupant, here)) {
             for (int i = 0; i < all.size(); i++) {
                 addToReplica(occupant, all.get(i), position + i);
@@ -275,7 +276,7 @@ final class RoomDelivery {
         if (stanza != null && FederationGateway.isRemoteSession(occupant.session())) {
             delivery.remoteDomains().sendFromLog(stanza, entry);
         } else if (stanza != null && ConnectorSessions.isSession(occupant.session())) {
-            delivery.connectors().sendFromLog(occupant.session(), stanza, entry, author);
+            delivery.connectors().sendFromLog(occupant.peerSession(), stanza, entry, author);
         } else if (stanza != null && hooks.applyFilters(stanza, null) == null) {
             delivery.replicas().appendFromLog(occupant.session(), stanza, entry, from, true);
         }

@@ -2,9 +2,11 @@ package org.trestle.feature.muc.maintenance;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -66,6 +68,9 @@ final class ComponentRemovalNotifier implements RoomListener {
     /** The removals by the component's domain. The map guards all state. */
     private final Map<String, Map<Membership, Removal>> removals = new HashMap<>();
 
+    /** The components that have returned to a room since the last tick. Their other joins may still be queued. */
+    private final Set<String> rejoining = new HashSet<>();
+
     private int omitted;
     private volatile boolean stopped;
 
@@ -101,15 +106,15 @@ final class ComponentRemovalNotifier implements RoomListener {
 
     private boolean isConnected(Occupant occupant) {
         return services.cluster().directory().attachments(occupant.jid().domain()).stream()
-                .anyMatch(each -> each.connection().equals(occupant.session()));
+                .anyMatch(each -> occupant.belongsTo(each.connection()));
     }
 
     @Override
     public void onJoined(BareJid room, Occupant occupant, boolean isLocal) {
         synchronized (removals) {
             Map<Membership, Removal> own = removals.get(occupant.jid().domain());
-            if (own != null) {
-                own.remove(new Membership(room, occupant.jid()));
+            if (own != null && own.remove(new Membership(room, occupant.jid())) != null) {
+                rejoining.add(occupant.jid().domain());
             }
         }
     }
@@ -117,8 +122,12 @@ final class ComponentRemovalNotifier implements RoomListener {
     private void tick() {
         synchronized (removals) {
             if (services.cluster().serving()) {
-                removals.values()
-                        .forEach(own -> own.entrySet().removeIf(each -> advance(each.getKey(), each.getValue())));
+                removals.forEach((domain, own) -> {
+                    if (!rejoining.contains(domain)) {
+                        own.entrySet().removeIf(each -> advance(each.getKey(), each.getValue()));
+                    }
+                });
+                rejoining.clear();
                 removals.values().removeIf(Map::isEmpty);
             }
             if (omitted > 0) {

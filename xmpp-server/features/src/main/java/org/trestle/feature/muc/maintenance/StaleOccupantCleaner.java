@@ -1,9 +1,13 @@
 package org.trestle.feature.muc.maintenance;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
@@ -198,7 +202,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
             return;
         }
         Duration delay = node.equals(cluster.self()) ? Duration.ZERO : jitter();
-        timers.after(delay, () -> store.roomsOf(session).forEach(live -> remove(live, session)));
+        timers.after(delay, () -> store.roomsOf(session).forEach(live -> removePeer(live, session)));
     }
 
     /**
@@ -239,26 +243,40 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
                 SHORT_DELAY_MILLIS + ThreadLocalRandom.current().nextInt(SHORT_DELAY_MILLIS * 3));
     }
 
-    private void remove(LiveRoom live, String session) {
-        Occupant occupant = live.occupantOf(session);
+    /** Removes the occupants of a peer whose session has ended. */
+    private void removePeer(LiveRoom live, String peerSession) {
+        Occupant occupant = live.occupantOf(peerSession);
         if (occupant != null && store.rules(live).holdForSuccessor(occupant)) {
             retryScan();
         } else {
-            remove(live, session, List.of(), now -> true);
+            commit(live, now -> presenceHandler.leaveAll(now, peerSession)).thenAccept(hasRemoved -> {
+                if (hasRemoved
+                        && store.at(live.address())
+                                .occupantsOfPeer(peerSession)
+                                .findAny()
+                                .isPresent()) {
+                    timers.after(Duration.ZERO, () -> removePeer(store.at(live.address()), peerSession));
+                }
+            });
         }
     }
 
     /** @param isDue tests for each attempt whether the reason for the removal still applies */
     private void remove(LiveRoom live, String session, List<Integer> codes, Predicate<LiveRoom> isDue) {
-        OptimisticUpdate.commit(
+        commit(
+                live,
+                now -> isDue.test(now)
+                        ? presenceHandler.leave(now, session, new byte[0], codes, RoomEventSourceStanza.NONE)
+                        : null);
+    }
+
+    /** Completes with whether the decision has changed the room. After a failure, the next scan tries again. */
+    private CompletionStage<Boolean> commit(LiveRoom live, Function<LiveRoom, @Nullable Change> decision) {
+        return OptimisticUpdate.commit(
                         writer::commit,
                         () -> {
-                            LiveRoom now = store.at(live.address());
-                            Change change = cluster.serving() && isDue.test(now)
-                                    ? presenceHandler.leave(
-                                            now, session, new byte[0], codes, RoomEventSourceStanza.NONE)
-                                    : null;
-                            return new OptimisticUpdate.Plan<>(change, true);
+                            Change change = cluster.serving() ? decision.apply(store.at(live.address())) : null;
+                            return new OptimisticUpdate.Plan<>(change, change != null);
                         },
                         () -> new ClusterUnavailableException("the room " + live.address() + " keeps changing"))
                 .whenComplete((removed, failed) -> {
@@ -292,12 +310,13 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
                     || (ConnectorSessions.isSession(session)
                             && delivery.connectors().isAlive(session)));
             removeUnadmitted(live);
+            Set<String> endedPeers = new HashSet<>();
             for (Occupant each : live.occupants()) {
                 if (hasJoinedLate(live, each)) {
                     remove(live, each.session(), List.of(), now -> hasJoinedLate(now, each));
                 } else if (!isConnected(live, each)) {
-                    if (++removals <= MAX_REMOVALS_PER_PASS) {
-                        remove(live, each.session());
+                    if (endedPeers.add(each.peerSession()) && ++removals <= MAX_REMOVALS_PER_PASS) {
+                        removePeer(live, each.peerSession());
                     }
                 } else if (isOutOfReach(live, each) && ++removals <= MAX_REMOVALS_PER_PASS) {
                     remove(live, each.session(), List.of(code(live, each)), now -> isOutOfReach(now, each));
@@ -333,7 +352,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
             return delivery.remoteDomains().checkReachable(live.address().domain(), jid.domain());
         }
         if (ConnectorSessions.isSession(occupant.session())) {
-            return delivery.connectors().isAlive(occupant.session());
+            return delivery.connectors().isAlive(occupant.peerSession());
         }
         if (jid instanceof FullJid full) {
             Binding binding = cluster.directory().binding(full.bareJid().toString(), full.resource());
@@ -342,6 +361,6 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
             }
         }
         return cluster.directory().attachments(jid.domain()).stream()
-                .anyMatch(each -> each.connection().equals(occupant.session()));
+                .anyMatch(each -> occupant.belongsTo(each.connection()));
     }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Precondition;
@@ -74,12 +75,12 @@ public final class LiveRoom {
     }
 
     /**
-     * Prunes the set of sessions that were expelled from the room, keeping only those that match {@code known}. The
+     * Prunes the set of sessions that were expelled from the room, keeping only those whose peer matches {@code known}. The
      * caller keeps the sessions that this node hosts or holds a replica of, because no other session can send stanzas
      * through this node.
      */
     public void retainExpelled(Predicate<String> known) {
-        expelled.removeIf(known.negate());
+        expelled.removeIf(session -> !known.test(Occupant.peerSessionOf(session)));
     }
 
     /**
@@ -229,6 +230,11 @@ public final class LiveRoom {
             recordRead(occupant.keySuffix(), occupant);
         }
         return occupant;
+    }
+
+    /** Returns the occupants whose stanzas one peer carries. The read is not added to the {@link ReadSet}. */
+    public Stream<Occupant> occupantsOfPeer(String peerSession) {
+        return occupants().stream().filter(each -> each.belongsTo(peerSession));
     }
 
     private void recordRead(String keySuffix, @Nullable Occupant occupant) {

@@ -1,6 +1,11 @@
 package org.trestle.feature.muc.model;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.base.crypto.Hmac;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.protocol.jid.Jid;
@@ -11,7 +16,7 @@ import org.trestle.protocol.jid.Jid;
  * @param primary whether this is the primary session. An account can join with several sessions under one nickname; other
  *     occupants see only the presence of the primary one.
  * @param jid the real JID
- * @param session the ID of the client session or component connection
+ * @param session the ID of the client session, or the {@linkplain #sessionOf ID of one address} of a component
  * @param presence the content of the last presence, without the elements that the room adds
  * @param version the version of the occupant's row
  * @param identity the {@link AccountIdentity} of the real JID when the session joined
@@ -36,6 +41,53 @@ public record Occupant(
      * character.
      */
     static final char SESSION_SEPARATOR = '\n';
+
+    /** Separates a component's session ID from one of its addresses. No session ID of a peer contains this character. */
+    private static final char ADDRESS_SEPARATOR = ' ';
+
+    /** Returns the ID under which one address of a component occupies rooms. A row with it requires feature level 10. */
+    public static String sessionOf(String peerSession, Jid address) {
+        return peerSession + ADDRESS_SEPARATOR + address;
+    }
+
+    /** Returns the address in an ID from {@link #sessionOf}, or null for any other ID. */
+    public static @Nullable Jid addressIn(String session) {
+        int separator = session.indexOf(ADDRESS_SEPARATOR);
+        return separator < 0 ? null : Jid.of(session.substring(separator + 1));
+    }
+
+    /** Returns the session ID of the peer that carries an occupant's stanzas. All addresses of a component share it. */
+    public static String peerSessionOf(String session) {
+        int separator = session.indexOf(ADDRESS_SEPARATOR);
+        return separator < 0 ? session : session.substring(0, separator);
+    }
+
+    /** Returns whether this is an ID from {@link #sessionOf}, so that other occupants may have the same peer. */
+    public static boolean sharesPeer(String session) {
+        return session.indexOf(ADDRESS_SEPARATOR) >= 0;
+    }
+
+    public String peerSession() {
+        return peerSessionOf(session);
+    }
+
+    public boolean belongsTo(String peerSession) {
+        return session.startsWith(peerSession)
+                && (session.length() == peerSession.length()
+                        || session.charAt(peerSession.length()) == ADDRESS_SEPARATOR);
+    }
+
+    /**
+     * Returns a text that identifies the session in the ID of a forwarded IQ. Other occupants see it, so it must not let them
+     * test a guess of the real JID.
+     */
+    public String marker() {
+        if (!sharesPeer(session)) {
+            return Integer.toHexString(session.hashCode());
+        }
+        byte[] hash = Hmac.of("HmacSHA256", peerSession().getBytes(UTF_8), session.getBytes(UTF_8));
+        return HexFormat.of().formatHex(hash, 0, Long.BYTES);
+    }
 
     /**
      * Returns the part of the row's key that follows the room JID. For the primary session of a nickname, this is the

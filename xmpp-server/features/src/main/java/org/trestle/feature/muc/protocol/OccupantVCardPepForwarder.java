@@ -39,7 +39,7 @@ final class OccupantVCardPepForwarder {
 
     /** Rewrites a request to an occupant for forwarding to that occupant's bare JID. */
     static Iq request(Iq iq, LiveRoom room, Occupant requester, Occupant receiver) {
-        String id = ID_PREFIX + marker(requester) + "~" + marker(receiver) + "~" + iq.id();
+        String id = ID_PREFIX + requester.marker() + "~" + receiver.marker() + "~" + iq.id();
         return new Iq(
                 iq.type(), receiver.jid().bare(), room.occupantJid(requester.nick()), id, iq.lang(), iq.content());
     }
@@ -62,12 +62,12 @@ final class OccupantVCardPepForwarder {
             return null;
         }
         Occupant requester = room.sessions(requesterNick).stream()
-                .filter(each -> marker(each).equals(parts[0]))
+                .filter(each -> each.marker().equals(parts[0]))
                 .findFirst()
                 .orElse(null);
         Occupant receiver = room.occupants().stream()
                 .filter(each ->
-                        each.jid().bare().equals(iq.from()) && marker(each).equals(parts[1]))
+                        each.jid().bare().equals(iq.from()) && each.marker().equals(parts[1]))
                 .findFirst()
                 .orElse(null);
         return requester == null || receiver == null
@@ -95,9 +95,5 @@ final class OccupantVCardPepForwarder {
                         .child(item.firstChild())
                         .build()));
         return Payload.of(Element.of("pubsub", PUBSUB).child(anonymous.build()).build());
-    }
-
-    private static String marker(Occupant occupant) {
-        return Integer.toHexString(occupant.session().hashCode());
     }
 }

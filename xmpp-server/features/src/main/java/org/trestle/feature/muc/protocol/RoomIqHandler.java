@@ -93,7 +93,7 @@ final class RoomIqHandler {
         boolean get = iq.type() == Iq.Type.GET;
         if (get && request.is("query", RoomDiscovery.INFO)) {
             RoomException.when(
-                    store.rules(live).areMeetings() && live.occupantOf(sender.sessionId()) == null,
+                    store.rules(live).areMeetings() && live.occupantOf(store.sessionOf(iq, sender)) == null,
                     Condition.FORBIDDEN,
                     "only occupants may query this room");
             String node = request.attribute("node");
@@ -104,12 +104,12 @@ final class RoomIqHandler {
                             ? RoomDiscovery.room(live, store.rules(live), extensions)
                             : RoomDiscovery.node(node, names.of(live.address(), requester)));
         } else if (get && request.is("query", RoomDiscovery.ITEMS)) {
-            reply(iq, sender, RoomDiscovery.occupants(live, store.rules(live), sender.sessionId()));
+            reply(iq, sender, RoomDiscovery.occupants(live, store.rules(live), store.sessionOf(iq, sender)));
         } else if (get && request.is("ping", PING)) {
             RoomPresenceHandler.room(live);
             reply(iq, sender);
         } else if (get && request.is("query", MucElements.ADMIN)) {
-            reply(iq, sender, adminHandler.list(live, request, requester, sender.sessionId()));
+            reply(iq, sender, adminHandler.list(live, request, requester, store.sessionOf(iq, sender)));
         } else if (get && request.is("query", MucElements.OWNER)) {
             reply(iq, sender, owner.form(live, requester));
         } else if (get && request.is("query", RoomRegistrationHandler.NAMESPACE)) {
@@ -126,7 +126,7 @@ final class RoomIqHandler {
                     sender,
                     live,
                     outgoing -> adminHandler.set(
-                            store.at(live.address()), request, requester, sender.sessionId(), outgoing));
+                            store.at(live.address()), request, requester, store.sessionOf(iq, sender), outgoing));
         } else if (request.is("query", MucElements.OWNER)) {
             change(iq, sender, live, outgoing -> owner.set(store.at(live.address()), request, requester, outgoing));
         } else {
@@ -174,7 +174,7 @@ final class RoomIqHandler {
     /** Forwards an IQ request or reply between two occupants. */
     private void forward(Iq iq, FullJid to, ConnectedPeer sender) throws RoomException {
         LiveRoom live = store.at(to.bareJid());
-        Occupant own = live.occupantOf(sender.sessionId());
+        Occupant own = live.occupantOf(store.sessionOf(iq, sender));
         if (own == null && !iq.isRequest()) {
             // A request that was in flight when its recipient's session ended can reach the next session with that JID.
             own = occupantWithJid(live, iq.from());
@@ -317,6 +317,6 @@ final class RoomIqHandler {
     }
 
     private static String mark(Occupant occupant) {
-        return Integer.toHexString(occupant.session().hashCode()) + "~";
+        return occupant.marker() + "~";
     }
 }

@@ -148,12 +148,12 @@ final class RoomMessageHandler {
             entry = store.archive().add(change, live, entry, principal);
             if (resumable && RoomArchive.isAtomic(entry)) {
                 ArchiveDeduplicationTable.requireNew(
-                        change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);
+                        change, sender.jid(), sender.peerSession(), ArchiveDeduplicationTable.ROOMS, number);
             }
         } else if (ConnectorSessions.isSession(session)) {
             // Two nodes may commit a connector's message at once, and must agree on whether it was refused.
             ArchiveDeduplicationTable.requireNew(
-                    change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);
+                    change, sender.jid(), sender.peerSession(), ArchiveDeduplicationTable.ROOMS, number);
         }
         if (serverStream != null && RoomArchive.isAtomic(entry)) {
             ArchiveDeduplicationTable.requireNewOnStream(
@@ -188,7 +188,7 @@ final class RoomMessageHandler {
                 Condition.BAD_REQUEST,
                 "a private message must not have the type groupchat");
         Room room = RoomPresenceHandler.room(live);
-        Occupant sender = sender(live, from.sessionId());
+        Occupant sender = sender(live, store.sessionOf(message, from));
         RoomException.when(
                 !room.privacy().allowsPrivateMessages(sender.role()),
                 Condition.FORBIDDEN,

@@ -2,7 +2,9 @@ package org.trestle.feature.muc.protocol;
 
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,11 @@ import org.trestle.protocol.xml.Namespaces;
 
 /** Handles joining a room, presence updates, nickname changes and leaving (XEP-0045 7.2, 7.6, 7.7, 7.14). */
 public final class RoomPresenceHandler {
+    /** The characters of the names in one batch of departures. A log entry has each several times, in up to three bytes. */
+    private static final int MAX_DEPARTURE_BATCH_CHARS = 24 << 10;
+
+    private static final int DEPARTURE_OVERHEAD_CHARS = 100;
+
     private final RoomStore store;
     private final ReservedNicknames names;
     private final RemoteOccupantLimiter remoteOccupants;
@@ -120,6 +127,10 @@ public final class RoomPresenceHandler {
         Change.Builder change = Change.of();
         RoomRules rules = store.rules(live);
         RoomException.ifPresent(rules.checkNickname(live.address(), nick, from));
+        RoomException.when(
+                Occupant.sharesPeer(session) && !store.separatesAddresses(),
+                Condition.RESOURCE_CONSTRAINT,
+                "a component can have only one address in a room until all nodes are upgraded; join again afterwards");
         remoteOccupants.checkJoin(live, from, session);
         checkNickname(live, nick, from);
         Room last = live.room();
@@ -160,11 +171,11 @@ public final class RoomPresenceHandler {
         }
         Occupant holder = live.byNickname(nick);
         // Find an old session that this join replaces. A client can reconnect with the same full JID before the room
-        // has noticed that its old session ended. For a service account, such as the Jitsi focus, the same bare JID is
-        // enough.
+        // has noticed that its old session ended. For the Jitsi focus, the same bare JID is enough.
         Occupant staleSession = live.sessions(nick).stream()
                 .filter(each -> each.jid().equals(from)
-                        || (rules.isServiceAccount(from) && each.jid().bare().equals(from.bare())))
+                        || (each.jid().bare().equals(from.bare())
+                                && (rules.isRequired(from) || rules.awaitsSuccessor(each))))
                 .findFirst()
                 .orElse(null);
         RoomException.when(
@@ -173,11 +184,18 @@ public final class RoomPresenceHandler {
                 "this nickname is already in use in this room");
         // Below feature level 8, the joins of a nearly full room rewrite its row, so that they conflict.
         boolean contended =
-                before != null && staleSession == null && store.limits().checkOccupants(live, room, from);
+                before != null && staleSession == null && store.limits().checkOccupants(live, room, from, session);
         if (contended || !room.equals(before)) {
             store.put(change, live, room);
         }
-        boolean first = staleSession == null ? holder == null : staleSession.primary();
+        // A restarted service gets the nickname's requests at once. The earlier session may belong to another live
+        // instance, so it stays as a secondary one.
+        Occupant demoted = staleSession == null && rules.isServiceAccount(from) ? holder : null;
+        if (demoted != null) {
+            store.put(change, live, demoted.primary(false), Change.ABSENT);
+        }
+        Occupant predecessor = demoted == null ? staleSession : demoted;
+        boolean first = predecessor == null ? holder == null : predecessor.primary();
         Role role = holder == null
                 ? room.affiliation(from).defaultRole(room.config().moderated())
                 : holder.role();
@@ -191,7 +209,7 @@ public final class RoomPresenceHandler {
                 live,
                 new Occupant(
                         nick, first, from, session, role, presenceContent(live, presence), 0, store.identityOf(from)),
-                staleSession == null || !first ? Change.ABSENT : staleSession.version());
+                predecessor == null || !first ? Change.ABSENT : predecessor.version());
         if (staleSession != null && !first) {
             store.delete(change, live, staleSession);
         }
@@ -336,19 +354,67 @@ public final class RoomPresenceHandler {
         Room room = live.untrackedRoom();
         Change.Builder change = Change.of();
         boolean nicknameRetained = remove(change, live, gone);
+        deleteIfEmptied(change, live, room, 1);
+        store.publish(
+                change,
+                live,
+                departureEvents(gone, nicknameRetained, affiliationOf(gone, room), codes, "", content),
+                origin);
+        return change.build();
+    }
+
+    /**
+     * Removes as many occupants of a peer whose session has ended as fit into one log entry. They leave together, so that they
+     * are not sent each other's departures. Returns null if the peer has no occupant in the room.
+     */
+    public @Nullable Change leaveAll(LiveRoom live, String peerSession) {
+        // A nickname's secondary sessions go first, so that its primary one needs no successor.
+        List<Occupant> all = live.occupantsOfPeer(peerSession)
+                .sorted(Comparator.comparing(Occupant::primary))
+                .toList();
+        Room room = live.untrackedRoom();
+        Change.Builder change = Change.of();
+        List<RoomEvent> events = new ArrayList<>();
+        int chars = 0;
+        for (Iterator<Occupant> rest = all.iterator(); rest.hasNext() && chars < MAX_DEPARTURE_BATCH_CHARS; ) {
+            Occupant gone = rest.next();
+            if (!gone.primary() || live.sessions(gone.nick()).stream().allMatch(each -> each.belongsTo(peerSession))) {
+                store.delete(change, live, gone);
+                events.addAll(
+                        departureEvents(gone, !gone.primary(), affiliationOf(gone, room), List.of(), "", new byte[0]));
+                chars += DEPARTURE_OVERHEAD_CHARS
+                        + live.address().toString().length()
+                        + gone.keySuffix().length()
+                        + gone.session().length();
+            }
+        }
+        if (events.isEmpty()) {
+            // Each remaining occupant passes its nickname on to another peer's session.
+            return all.isEmpty()
+                    ? null
+                    : leave(live, all.get(0).session(), new byte[0], List.of(), RoomEventSourceStanza.NONE);
+        }
+        deleteIfEmptied(change, live, room, events.size());
+        store.publish(change, live, events);
+        return change.build();
+    }
+
+    private static Affiliation affiliationOf(Occupant occupant, @Nullable Room room) {
+        return room == null ? Affiliation.NONE : room.affiliation(occupant.jid());
+    }
+
+    /** Deletes a temporary room if this number of departing occupants leaves it empty. */
+    private void deleteIfEmptied(Change.Builder change, LiveRoom live, @Nullable Room room, int departures) {
         // A room that is persistent by default is not kept if its owner has left without configuring it.
         if (room != null && (!room.config().persistent() || room.locked())) {
             OccupantSnapshot occupants = live.snapshot();
-            if (occupants.all().size() > 1) {
-                occupants.requireAtLeast(2);
+            if (occupants.all().size() > departures) {
+                occupants.requireAtLeast(departures + 1);
             } else if (!store.rules(live).keepsEmptyRoom(live.address())) {
                 occupants.requireUnchanged();
                 store.delete(change, live, room);
             }
         }
-        Affiliation affiliation = room == null ? Affiliation.NONE : room.affiliation(gone.jid());
-        store.publish(change, live, departureEvents(gone, nicknameRetained, affiliation, codes, "", content), origin);
-        return change.build();
     }
 
     /**

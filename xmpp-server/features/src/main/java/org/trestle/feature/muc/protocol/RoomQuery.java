@@ -102,7 +102,7 @@ public final class RoomQuery {
 
     /** Returns the requester's occupant, or null if this session is not in the room. */
     public @Nullable Occupant occupant() {
-        return store.at(room).occupantOf(sender.sessionId());
+        return store.at(room).occupantOf(store.sessionOf(iq, sender));
     }
 
     public Affiliation affiliation() throws RoomException {

@@ -257,7 +257,7 @@ public final class RoomStanzaDispatcher {
             return false;
         }
         LiveRoom live = store.at(address.bareJid());
-        Occupant occupant = live.occupantOf(sender.sessionId());
+        Occupant occupant = live.occupantOf(session.id());
         return occupant != null && store.rules(live).holdForSuccessor(occupant);
     }
 
@@ -266,21 +266,24 @@ public final class RoomStanzaDispatcher {
      * updates, which lack the MUC element of a join request (XEP-0045 7.2.1).
      */
     private boolean missedRemoval(Presence presence, FullJid as, ConnectedPeer sender) {
-        return store.at(as.bareJid()).hasExpelled(sender.sessionId())
+        return store.at(as.bareJid()).hasExpelled(store.sessionOf(presence, sender))
                 && presence.child("x", MucElements.NAMESPACE) == null;
     }
 
     private void available(Presence presence, FullJid as, ConnectedPeer sender) {
         LiveRoom live = store.at(as.bareJid());
-        boolean isUpdate =
-                live.occupantOf(sender.sessionId()) != null || presence.child("x", MucElements.NAMESPACE) == null;
+        boolean isOccupant = live.occupantOf(store.sessionOf(presence, sender)) != null;
+        boolean isUpdate = isOccupant || presence.child("x", MucElements.NAMESPACE) == null;
         int number = presenceNumber(sender);
-        RoomCommitter.Decision decision = () -> isResentPresence(as.bareJid(), sender, number)
-                        || isStale(store.at(as.bareJid()), presence, sender, isUpdate)
-                ? null
-                : presenceHandler.available(
-                        store.at(as.bareJid()), presence, sender.sessionId(), number, as.resource(), now());
-        if (live.occupantOf(sender.sessionId()) == null || presence.child("x", MucElements.NAMESPACE) != null) {
+        RoomCommitter.Decision decision = () -> {
+            String session = store.sessionOf(presence, sender);
+            LiveRoom current = store.at(as.bareJid());
+            return isResentPresence(as.bareJid(), sender, session, number)
+                            || isStale(current, presence, sender, session, isUpdate)
+                    ? null
+                    : presenceHandler.available(current, presence, session, number, as.resource(), now());
+        };
+        if (!isOccupant || presence.child("x", MucElements.NAMESPACE) != null) {
             committer.join(presence, sender, as.bareJid(), joins, decision);
         } else {
             committer.change(presence, sender, decision, () -> {});
@@ -306,19 +309,20 @@ public final class RoomStanzaDispatcher {
     }
 
     /** Returns whether the sender's previous node has already committed the presence with this sequence number. */
-    private boolean isResentPresence(BareJid room, ConnectedPeer sender, int number) {
+    private boolean isResentPresence(BareJid room, ConnectedPeer sender, String session, int number) {
         return (hasMigrated(sender) || isConnector(sender))
-                && (store.at(room).isPresenceCommitted(sender.sessionId(), number)
-                        || store.departures().covers(sender.sessionId(), room, number));
+                && (store.at(room).isPresenceCommitted(session, number)
+                        || store.departures().covers(session, room, number));
     }
 
     /**
      * Returns whether a queued presence must be dropped because its session has ended in the meantime. Processing it
      * would put that session back into the room, or displace a newer session with the same full JID.
      */
-    private static boolean isStale(LiveRoom live, Presence presence, ConnectedPeer sender, boolean isUpdate) {
+    private static boolean isStale(
+            LiveRoom live, Presence presence, ConnectedPeer sender, String session, boolean isUpdate) {
         return sender.isClosed()
-                && live.occupantOf(sender.sessionId()) == null
+                && live.occupantOf(session) == null
                 && (isUpdate
                         || live.occupants().stream().anyMatch(each -> each.jid().equals(presence.from())));
     }
@@ -326,14 +330,18 @@ public final class RoomStanzaDispatcher {
     private void leave(Stanza stanza, Jid to, ConnectedPeer sender, byte[] content, List<Integer> codes) {
         if (to.bare() instanceof BareJid room) {
             int number = presenceNumber(sender);
-            RoomEventSourceStanza origin = RoomEventSourceStanza.of(stanza, sender.sessionId(), number);
-            committer.change(
-                    stanza,
-                    sender,
-                    () -> isResentPresence(room, sender, number)
-                            ? null
-                            : presenceHandler.leave(store.at(room), sender.sessionId(), content, codes, origin),
-                    () -> {});
+            RoomCommitter.Decision decision = () -> {
+                String session = store.sessionOf(stanza, sender);
+                return isResentPresence(room, sender, session, number)
+                        ? null
+                        : presenceHandler.leave(
+                                store.at(room),
+                                session,
+                                content,
+                                codes,
+                                RoomEventSourceStanza.of(stanza, session, number));
+            };
+            committer.change(stanza, sender, decision, () -> {});
         }
     }
 
@@ -346,7 +354,7 @@ public final class RoomStanzaDispatcher {
             committer.change(
                     message,
                     sender,
-                    () -> meetingChat.moderate(store.at(meeting), message, sender.sessionId(), now()),
+                    () -> meetingChat.moderate(store.at(meeting), message, store.sessionOf(message, sender), now()),
                     () -> {});
             return;
         }
@@ -431,21 +439,22 @@ public final class RoomStanzaDispatcher {
         // excludes a message that unlocks the room, because those of the stream's other senders can overtake it.
         int number = isRemote ? 0 : position.sequenceNumber();
         StreamPosition serverStream = isRemote && !unlocks ? position : null;
-        if (sender instanceof UserSession session && session.wasCommitted(number)) {
+        if (sender instanceof UserSession client && client.wasCommitted(number)) {
             return () -> CompletableFuture.completedFuture(null);
         }
         RoomCommitter.Decision decision = () -> {
             LiveRoom live = store.at(room);
-            Occupant occupant = live.occupantOf(sender.sessionId());
+            String session = store.sessionOf(message, sender);
+            Occupant occupant = live.occupantOf(session);
             Message whole = occupant == null ? message : store.rules(live).message(occupant, message);
             return mayBeDuplicate
-                            && (live.isCommitted(sender.sessionId(), whole, number)
-                                    || store.departures().covers(sender.sessionId(), room, number))
+                            && (live.isCommitted(session, whole, number)
+                                    || store.departures().covers(session, room, number))
                     ? null
                     : messageHandler.groupchat(
                             live,
                             whole,
-                            sender.sessionId(),
+                            session,
                             sender.principal(),
                             number,
                             keepsNumbers(sender),
@@ -469,13 +478,13 @@ public final class RoomStanzaDispatcher {
                     LiveRoom live = store.at(room);
                     DataForm form = RoomFormDispatcher.in(message);
                     if (form != null) {
-                        return forms.handle(live, form, from(message), sender.sessionId(), outgoing);
+                        return forms.handle(live, form, from(message), store.sessionOf(message, sender), outgoing);
                     }
                     Element x = RoomException.ifNull(
                             message.child("x", MucElements.USER),
                             Condition.BAD_REQUEST,
                             "a message to all occupants must have the type groupchat");
-                    return messageHandler.invite(live, message, x, sender.sessionId(), outgoing);
+                    return messageHandler.invite(live, message, x, store.sessionOf(message, sender), outgoing);
                 },
                 () -> {
                     StanzaError refusal = InviteAndAffiliationMessages.send(

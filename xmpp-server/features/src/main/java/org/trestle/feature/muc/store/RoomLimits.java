@@ -153,14 +153,17 @@ public final class RoomLimits {
     }
 
     /**
-     * Refuses a new occupant if the room has reached the server-wide occupant limit. Each session counts as one
-     * occupant.
+     * Refuses a new occupant if the room has reached the server-wide occupant limit. Each session counts as one occupant. A
+     * component can always enter with one address, and its further addresses are treated like users.
      *
      * @return whether the caller must serialize this join with concurrent joins, because the room is nearly full and the
      *     commit cannot check the limit
      */
-    public boolean checkOccupants(LiveRoom live, Room room, Jid user) throws RoomException {
-        if (quota.isReserved(live, user)) {
+    public boolean checkOccupants(LiveRoom live, Room room, Jid user, String session) throws RoomException {
+        if (quota.isReserved(live, user)
+                && live.occupantsOfPeer(Occupant.peerSessionOf(session))
+                        .findAny()
+                        .isEmpty()) {
             return false;
         }
         long max = maxOccupants(tables);

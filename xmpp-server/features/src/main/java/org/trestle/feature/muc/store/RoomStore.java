@@ -15,10 +15,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.ReadSet;
@@ -36,7 +38,9 @@ import org.trestle.feature.muc.model.RoomListener;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 
 /**
  * Reads and writes the replicated tables of rooms, occupants and room events, and maintains this node's in-memory view
@@ -57,6 +61,7 @@ public final class RoomStore {
     public static final String TRANSIENT_SUFFIX = "-";
 
     private final Tables tables;
+    private final IntSupplier featureLevel;
     private final RejectedMessages rejectedMessages;
     private final RecentDepartures departures = new RecentDepartures();
     private volatile @Nullable RoomLimits limits;
@@ -69,9 +74,41 @@ public final class RoomStore {
     private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
     private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
 
-    public RoomStore(Tables tables, Timers timers, MeterRegistry registry) {
+    public RoomStore(Tables tables, IntSupplier featureLevel, Timers timers, MeterRegistry registry) {
+        this.featureLevel = featureLevel;
         this.tables = tables;
         this.rejectedMessages = new RejectedMessages(tables, timers, registry);
+    }
+
+    /**
+     * Returns the {@link Occupant#session} of the sender of a stanza to a room or to an occupant. A decision must call this in
+     * each attempt.
+     */
+    public String sessionOf(Stanza stanza, ConnectedPeer sender) {
+        return sender.isComponent() && stanza.to() != null && stanza.to().bare() instanceof BareJid room
+                ? sessionOf(room, stanza, sender)
+                : sender.sessionId();
+    }
+
+    /**
+     * Returns the {@link Occupant#session} that the sender of a stanza has or would get in a room. Below feature level 10, a
+     * component's first address in a room gets the ID of the peer's session itself, and keeps it until it leaves.
+     */
+    public String sessionOf(BareJid room, Stanza stanza, ConnectedPeer sender) {
+        String peerSession = sender.sessionId();
+        if (!sender.isComponent()) {
+            return peerSession;
+        }
+        Jid from = Objects.requireNonNullElse(stanza.from(), sender.address());
+        Occupant first = occupant(room.toString(), peerSession);
+        boolean usesPeerSession =
+                first == null ? !separatesAddresses() : first.jid().equals(from);
+        return usesPeerSession ? peerSession : Occupant.sessionOf(peerSession, from);
+    }
+
+    /** Returns whether all nodes can serve several addresses of one component in a room. */
+    public boolean separatesAddresses() {
+        return featureLevel.getAsInt() >= Cluster.LEVEL_ORDERED_HANDOVER;
     }
 
     /** Returns the {@link AccountIdentity} of an address. */
@@ -200,11 +237,12 @@ public final class RoomStore {
             Occupant now = Occupant.decode(keySuffix, row);
             live.put(now);
             bySession
-                    .computeIfAbsent(now.session(), session -> ConcurrentHashMap.newKeySet())
+                    .computeIfAbsent(now.peerSession(), session -> ConcurrentHashMap.newKeySet())
                     .add(live);
         }
-        if (before != null && live.occupantOf(before.session()) == null) {
-            bySession.computeIfPresent(before.session(), (session, all) -> {
+        if (before != null
+                && live.occupantsOfPeer(before.peerSession()).findAny().isEmpty()) {
+            bySession.computeIfPresent(before.peerSession(), (session, all) -> {
                 all.remove(live);
                 return all.isEmpty() ? null : all;
             });
@@ -212,7 +250,7 @@ public final class RoomStore {
         forget(live);
     }
 
-    /** Returns the rooms that the session is in. */
+    /** Returns the rooms in which the {@linkplain Occupant#peerSession session of a peer} has an occupant. */
     public Set<LiveRoom> roomsOf(String session) {
         return bySession.getOrDefault(session, Set.of());
     }
