@@ -79,6 +79,9 @@ public interface ConnectedPeer extends StanzaSource, ResumptionHooks {
     /** Shows in {@code xmpp refusals} that the recipient of this stanza is out of the peer's reach. Thread-safe. */
     void reportRefusal(Stanza stanza, StanzaError error);
 
+    /** Completes when the stanzas that wait for a slow component have been written to its stream. Thread-safe. */
+    CompletionStage<Void> awaitBacklog();
+
     /** Stops reading from a peer that has exceeded a rate limit. */
     void pauseReadingFor(Duration time);
 

@@ -231,6 +231,11 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     }
 
     @Override
+    public final CompletionStage<Void> awaitBacklog() {
+        return outbox.awaitBacklog();
+    }
+
+    @Override
     public final boolean deliver(Stanza stanza, @Nullable StanzaSource source) {
         return outbox.deliver(stanza, source) != Delivery.CLOSED;
     }

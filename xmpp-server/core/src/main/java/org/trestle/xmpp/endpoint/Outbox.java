@@ -157,8 +157,8 @@ public final class Outbox {
         }
     }
 
-    /** Completes when the stanzas that wait for a slow component have been written to its stream. Thread-safe. */
-    public CompletionStage<Void> awaitBacklog() {
+    /** See {@link ConnectedPeer#awaitBacklog}. Thread-safe. */
+    CompletionStage<Void> awaitBacklog() {
         OutputBacklog waiting = backlog;
         return waiting == null ? CompletableFuture.completedFuture(null) : waiting.ended();
     }

@@ -14,7 +14,6 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.FeatureServices;
 
 /**
@@ -78,10 +77,8 @@ public final class ComponentPresencePacer {
     }
 
     private CompletionStage<Void> awaitHere(String connection) {
-        Endpoint endpoint = services.endpoints().get(connection);
-        return endpoint == null
-                ? CompletableFuture.completedFuture(null)
-                : withTimeout(endpoint.outbox().awaitBacklog());
+        ConnectedPeer peer = services.endpoints().get(connection);
+        return peer == null ? CompletableFuture.completedFuture(null) : withTimeout(peer.awaitBacklog());
     }
 
     /** A failure ends the wait too, because the backlog has a limit of its own. */
