@@ -65,6 +65,7 @@ public final class BridgeMain {
             if (warning != null) {
                 log.warn("{}", warning);
             }
+            options.secretWarnings().forEach(each -> log.warn("{}", each));
             serve(bridge);
             return 0;
         } catch (ConfigurationException failure) {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.runtime.config.ConfigurationException;
@@ -65,12 +66,16 @@ public final class ConfigMain {
         try {
             Programs.Arguments arguments = Programs.Arguments.of(words.subList(1, words.size()), "usage: " + SYNOPSIS);
             Path file = Objects.requireNonNullElse(arguments.config(), NodeStartCommandHint.PACKAGED);
-            List<String> problems = ConfigurationCheck.problems(NodeOptions.load(file, arguments.data()));
+            ConfigurationCheck.Result result = ConfigurationCheck.run(NodeOptions.load(file, arguments.data()));
+            List<String> problems = result.problems();
             if (!problems.isEmpty()) {
                 throw new ConsoleException(file + ": " + String.join(". Also, ", problems));
             }
             return Confirmation.of(file + " is valid on this host for the user " + System.getProperty("user.name")
-                    + "; other programs' ports and outside services were not checked");
+                    + "; other programs' ports and outside services were not checked"
+                    + result.warnings().stream()
+                            .map(warning -> ". WARNING: " + warning)
+                            .collect(Collectors.joining()));
         } catch (ConfigurationException invalid) {
             throw new ConsoleException(String.valueOf(invalid.getMessage()).replace("\n", "; "), invalid);
         }

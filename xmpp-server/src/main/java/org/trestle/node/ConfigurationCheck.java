@@ -19,6 +19,8 @@ import org.trestle.operations.xmpp.LoginMechanisms;
 import org.trestle.operations.xmpp.XmppService;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.ConfiguredSecret;
+import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.network.HostNetwork;
 import org.trestle.runtime.network.HostNetworkReader;
 import org.trestle.runtime.pki.PkiException;
@@ -40,6 +42,7 @@ final class ConfigurationCheck {
     private final NodeOptions options;
     private final NodeConfig config;
     private final Set<String> problems = new LinkedHashSet<>();
+    private final List<String> warnings = new ArrayList<>();
     private final List<Port> ports = new ArrayList<>();
 
     @FunctionalInterface
@@ -52,16 +55,24 @@ final class ConfigurationCheck {
         this.config = options.node();
     }
 
-    /** Returns what would keep the node or one of its services from starting. */
-    static List<String> problems(NodeOptions options) {
+    /**
+     * The outcome of the check.
+     *
+     * @param problems what would keep the node or one of its services from starting
+     * @param warnings what the node would run with, but raise an alarm about
+     */
+    record Result(List<String> problems, List<String> warnings) {}
+
+    static Result run(NodeOptions options) {
         ConfigurationCheck check = new ConfigurationCheck(options);
         check.attempt(check::checkDataDirectory);
+        ConfiguredSecrets.of(options).forEach(secret -> check.attempt(() -> check.checkSecret(secret)));
         check.attempt(check::checkCluster);
         if (!options.cluster().placement().witness()) {
             check.attempt(check::checkServices);
         }
         check.checkPortsDiffer();
-        return List.copyOf(check.problems);
+        return new Result(List.copyOf(check.problems), List.copyOf(check.warnings));
     }
 
     private void attempt(Step step) {
@@ -83,11 +94,21 @@ final class ConfigurationCheck {
         }
     }
 
-    private void checkCluster() throws ConsoleException {
-        ClusterSecretFile secret = options.cluster().secret();
-        if (secret != null) {
-            attempt(secret::read);
+    /**
+     * A node that has run may be using the secret, and a failed check would block its restart. The members of a cluster
+     * depend on their common secret whatever it is.
+     */
+    private void checkSecret(ConfiguredSecret secret) throws IOException {
+        SecretFileParser.Reading reading = secret.source().read();
+        String objection = reading.objection();
+        if (objection != null) {
+            boolean mayBeInUse = Files.exists(config.data().resolve("cluster"))
+                    && (!reading.isPlaceholder() || secret.option().equals(ClusterSecretFile.OPTION));
+            (mayBeInUse ? warnings : problems).add(objection);
         }
+    }
+
+    private void checkCluster() throws ConsoleException {
         options.cluster().settings(config); // The call validates the node's name.
         ports.addAll(ClusterConfig.ports(config.listen()));
     }
@@ -104,7 +125,7 @@ final class ConfigurationCheck {
             attempt(() -> TlsIdentityProvider.configured(options.turn().tls(), Instant.now()));
         }
         attempt(() -> LoginMechanisms.authorities(options.xmpp().clients()));
-        attempt(() -> NotificationConfig.read(options.source()).checkFiles());
+        attempt(() -> NotificationConfig.read(options.source()).checkBundles());
     }
 
     private void addListeners(LocalNodeSettings local) throws ConsoleException {

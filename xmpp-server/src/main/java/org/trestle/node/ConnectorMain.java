@@ -81,6 +81,7 @@ public final class ConnectorMain {
             LimitOptions.install(options);
             NodeConfig.Log logging = NodeConfig.Log.read(options);
             ConnectorConfig config = ConnectorConfig.read(options);
+            options.secretWarnings().forEach(each -> log.warn("{}", each));
             if (checkOnly) {
                 out.println("the options in " + file + " are valid");
                 return 0;
@@ -136,6 +137,7 @@ public final class ConnectorMain {
                 NodeConfig.Log logging = NodeConfig.Log.read(options);
                 connector.reload(ConnectorConfig.read(options));
                 Logs.set(logging);
+                options.secretWarnings().forEach(each -> log.warn("{}", each));
                 reloadFailed = false;
             } catch (ConfigurationException invalid) {
                 log.warn("the reload has failed, so the previous configuration stays in use: {}", invalid.getMessage());

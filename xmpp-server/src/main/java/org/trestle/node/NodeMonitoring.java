@@ -116,6 +116,7 @@ final class NodeMonitoring {
                         new StoreAlarms(config.node().name(), runtime.store),
                         PostgresCommands.alarms(config.node().name(), runtime.database),
                         new UnfinishedRestoreAlarms(cluster, timers::now),
+                        ConfiguredSecrets.watch(options, timers::nanos),
                         new DrainAlarms(cluster),
                         starvation,
                         new OverloadAlarms(config.node().name(), runtime.metrics),

@@ -94,6 +94,7 @@ public final class TurnMain {
             Logs.set(config.node().log());
             RelayHeapLimit.apply(config.turn());
             warnIfWorldReadable(file, config.turn());
+            config.source().secretWarnings().forEach(each -> log.warn("{}", each));
             NativeLibraryDirectory.choose(config.node().data());
             serve(config);
             return 0;

@@ -125,6 +125,7 @@ final class WitnessWiring {
                         new ClusterAlarms(
                                 cluster, new MemberStartCommandCache(cluster, options.startCommand()), member -> null),
                         new WitnessAlarms(cluster),
+                        ConfiguredSecrets.watch(options, cluster.timers()::nanos),
                         starvation,
                         new ClockAlarms(cluster, cluster.time(), () -> null))),
                 new HostChecks(() -> HostResources.now(config.data()), () -> FlushTimeCheck.ofThisNode(cluster))));

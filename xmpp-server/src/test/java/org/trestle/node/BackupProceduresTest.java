@@ -99,6 +99,15 @@ final class BackupProceduresTest {
     }
 
     @Test
+    void aBackupWhosePassphraseIsAmbiguousStillOpens() throws IOException {
+        terminal.typed = "BACKUP_PASSPHRASE=Xk7";
+        run(0, "backup snapshot old");
+        terminal.save("labelled", "# Ansible managed\n" + terminal.typed);
+        assertContains("WARNING: labelled has a label", run(0, "backup check old --password-file labelled"));
+        assertContains("# verbatim", run(1, "backup snapshot new --password-file labelled"));
+    }
+
+    @Test
     void aRollbackGivesAReusedNameItsOwnData() throws IOException {
         delete(SAM);
         add(SAM);

@@ -71,6 +71,22 @@ final class ConfigMainTest {
         assertFalse(Files.exists(directory.resolve("data")));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            cluster { peers = [127.0.0.1], secret-file = s }               | {"errors":["permission denied"]} | 0
+            alarms.webhook { url = "http://127.0.0.1/", secret-file = s }  | HOOK_SECRET=Xk7                  | 0
+            alarms.webhook { url = "http://127.0.0.1/", secret-file = s }  | {{ hook_secret }}                | 1
+            """)
+    void anAmbiguousSecretDoesNotBlockTheRestartOfANodeThatUsesIt(String options, String secret, int exitAfterARun)
+            throws IOException {
+        Files.writeString(directory.resolve("s"), secret);
+        assertTrue(check(1, options).contains("# verbatim"));
+        Files.createDirectories(directory.resolve("data/cluster"));
+        assertTrue(check(exitAfterARun, options).contains("# verbatim"));
+        Files.writeString(directory.resolve("s"), "# verbatim\n" + secret);
+        assertFalse(check(0, options).contains("WARNING"));
+    }
+
     @Test
     void theNodeMayBeRunning() throws IOException {
         try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -118,6 +118,16 @@ final class NodeOptionsTest {
     }
 
     @Test
+    void warnsAboutAPredictableSecretThatMayBeInUse() throws Exception {
+        List<String> warnings =
+                load("trestle.turn { users = [\"phone:PHONE_PASSWORD=\"], keys = [\"x7=Kq9!vLm2Tz@4pWc8\"] }")
+                        .source()
+                        .secretWarnings();
+        assertEquals(1, warnings.size());
+        assertTrue(warnings.get(0).contains("line 1: trestle.turn.users has a secret that"), warnings::toString);
+    }
+
+    @Test
     void acmeRequiresAgreementToTheTerms() throws Exception {
         AcmeConfig acme = load("trestle.acme { enabled = true, terms-agreed = true, challenge = tls-alpn-01,"
                         + " contacts = [\"a@example.com\"] }")

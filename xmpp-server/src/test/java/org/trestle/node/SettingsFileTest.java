@@ -223,6 +223,39 @@ final class SettingsFileTest {
     }
 
     @Test
+    void anAmbiguousSecretIsRefusedUnlessTheClusterHasIt() throws IOException {
+        String file = BRIDGE + "operators.ops { role = admin, password.file = secret }";
+        operator.save("secret", "ADMIN_PASSWORD=\n");
+        assertTrue(refusal(file).matches("(?s).*cb1.secret: .*# verbatim.*ops.password: .*# verbatim.*"));
+        operator.save("secret", "# verbatim\nADMIN_PASSWORD=\n");
+        assertTrue(operator.apply(node, file, ""));
+
+        operator.save("secret", "ADMIN_PASSWORD=\n");
+        assertFalse(operator.apply(node, file, ""));
+        assertTrue(operator.run(node, "settings diff s.conf").contains("keeps its secret for operators.ops.password"));
+        assertTrue(operator.apply(node, file.replace("admin", "audit"), ""));
+        operator.save("secret", "OTHER_PASSWORD=\n");
+        assertTrue(refusal(file).contains("# verbatim"));
+    }
+
+    @Test
+    void anAmbiguousTokenSecretIsRefusedUnlessTheClusterHasIt() throws IOException {
+        String file = "domain = example.com, jitsi.\"meet.example.com\" {}\n"
+                + "jitsi-tokens.\"meet.example.com\" { issuer = app, key.file = key }";
+        String secret = "JWT_APP_SECRET=" + SettingsOperator.SECRET;
+        operator.save("key", secret);
+        assertTrue(refusal(file).contains("# verbatim"));
+        operator.save("key", "# verbatim\n" + secret);
+        assertTrue(operator.apply(node, file, ""));
+        operator.save("key", secret);
+        assertTrue(operator.apply(node, file.replace("= app", "= other"), ""));
+        operator.save("key", secret + "2");
+        assertTrue(operator.attempt(node, "xmpp jitsi tokens enable meet.example.com app key")
+                .text()
+                .contains("# verbatim"));
+    }
+
+    @Test
     void aSecondRunWritesNothingAndANewSecretKeepsTheRights() throws IOException {
         String file = BRIDGE + "operators.ops { role = admin, password { env = SECRET } }";
         assertTrue(operator.apply(node, file, ""));

@@ -2,11 +2,13 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.node.BackupTerminal.assertContains;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -57,6 +59,12 @@ final class SettingsNodeTest extends RunningNodeFixture {
         assertContains("anybody can guess them: call-bridges.cb1.secret, operators.ops.password\n", report);
         assertContains("weak: operators.weak.password\n", report);
         assertFalse(report.contains("Ansible"), report);
+        assertTimeoutPreemptively(Duration.ofMinutes(1), () -> {
+            String alarms;
+            do {
+                alarms = operator.run(node.commands(), "xmpp alarms --json");
+            } while (!alarms.matches("(?s).*secretGuessable.*cb1.secret, operators.ops.password.*"));
+        });
         apply(
                 "call-bridges.cb1.secret.file = secret, operators { ops.password.file = secret, weak.password.file = secret }",
                 "");

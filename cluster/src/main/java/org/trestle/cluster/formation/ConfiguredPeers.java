@@ -22,6 +22,9 @@ public record ConfiguredPeers(
     public interface SecretSource {
         /** May block. The exception's message is meant for the operator. */
         ClusterSecret read() throws IOException;
+
+        /** Refuses a secret that an existing cluster may keep, but that a new one must not get. May block. */
+        default void checkForNewCluster() throws IOException {}
     }
 
     public ConfiguredPeers {

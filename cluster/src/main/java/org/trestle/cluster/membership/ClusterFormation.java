@@ -144,8 +144,17 @@ public final class ClusterFormation implements AutoCloseable {
             return join(join.members().get(joinAttempts % join.members().size()), survey.own(), secret);
         }
         return decision instanceof FormationPolicy.Create
-                ? commands.initialize(LOG::info).thenApply(created -> Duration.ZERO)
+                ? create()
                 : CompletableFuture.completedFuture(LOCAL_CHECK_INTERVAL);
+    }
+
+    private CompletionStage<Duration> create() {
+        try {
+            peers.secret().checkForNewCluster();
+        } catch (IOException refused) {
+            return CompletableFuture.completedFuture(waitFor(String.valueOf(refused.getMessage())));
+        }
+        return commands.initialize(LOG::info).thenApply(created -> Duration.ZERO);
     }
 
     /**

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.cluster.node.LoopbackCluster.await;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,6 +111,23 @@ final class FormationIT {
         assertNotNull(LoopbackCluster.failure(one.initialize(step -> {})), "that would create a second cluster");
         awaitCluster(one, two, start(3));
         assertEquals("alice", LoopbackCluster.text(one, "users", "alice"));
+    }
+
+    @Test
+    void noClusterIsCreatedWithASecretThatItsSourceRefuses() throws Exception {
+        ConfiguredPeers.SecretSource ambiguous = new ConfiguredPeers.SecretSource() {
+            @Override
+            public ClusterSecret read() {
+                return SECRET;
+            }
+
+            @Override
+            public void checkForNewCluster() throws IOException {
+                throw new IOException("the secret is ambiguous");
+            }
+        };
+        ConfiguredPeers alone = new ConfiguredPeers(List.of(LoopbackCluster.address(1)), ambiguous, true, true);
+        assertWaits(nodes.open(unconfigured(1).withPeers(alone)), "the secret is ambiguous");
     }
 
     @Test

@@ -47,8 +47,11 @@ public final class PasswordFieldCheck {
                 return "the password " + rule.problem() + " (if the value is intended, use \"xmpp user add\")";
             }
         }
-        if (SecretPlaceholders.isEncrypted(field) || SecretPlaceholders.isTemplate(field)) {
-            return "the password is " + SecretPlaceholders.describe(field) + "; " + PLAIN_TEXT;
+        if (SecretPlaceholders.isEncrypted(field)) {
+            return "the password is encrypted text; " + PLAIN_TEXT;
+        }
+        if (SecretPlaceholders.isTemplate(field)) {
+            return "the password is " + SecretLookalike.TEMPLATE.description() + "; " + PLAIN_TEXT;
         }
         return null;
     }

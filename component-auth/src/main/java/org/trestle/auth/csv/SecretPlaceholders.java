@@ -1,7 +1,6 @@
 package org.trestle.auth.csv;
 
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes the texts that deployment tools leave in place of a secret. Anybody can guess them, so none may become a
@@ -47,11 +46,7 @@ public final class SecretPlaceholders {
             "^(op|ref\\+\\w+)://",
             "^version https://git-lfs"));
 
-    private static final Pattern MISSING = Pattern.compile("(?i)null|none|nil|undefined|\"\"|''|\\{}|\\[]");
     private static final Pattern COMMENT = Pattern.compile("(#+|//+|;+|%+|--)(\\s.*)?");
-    private static final Pattern HEADER = Pattern.compile(
-            "(?i)-----BEGIN .*|<{7} .*|<\\?xml.*|<!doctype.*|<html.*|(/\\*|<!--)(\\s.*)?|#!/.*|```\\w*|---|[{\\[]|\\{\\s*\"\\w+\"\\s*:.*"
-                    + "|(#|//|;)\\S*\\s.*|(ansible managed|(this file is )?managed by |do not edit).*");
     private static final Pattern QUOTED = Pattern.compile("^([\"'])(.+)\\1$");
 
     private SecretPlaceholders() {}
@@ -69,22 +64,6 @@ public final class SecretPlaceholders {
     /** A word that only begins with a comment's marker, such as {@code #x7Kq}, is not a comment. */
     public static boolean isComment(String line) {
         return COMMENT.matcher(beginning(line)).matches();
-    }
-
-    /** Returns what a line is instead of a secret, without quoting it, or null if it may be a secret. */
-    public static @Nullable String describe(String line) {
-        if (isEncrypted(line)) {
-            return "encrypted text";
-        }
-        if (isTemplate(line)) {
-            return "a template that was not expanded";
-        }
-        if (MISSING.matcher(line).matches()) {
-            return "a placeholder for a missing value";
-        }
-        return isComment(line) || HEADER.matcher(beginning(line)).matches()
-                ? "a comment or the header of a file"
-                : null;
     }
 
     private static String beginning(String text) {

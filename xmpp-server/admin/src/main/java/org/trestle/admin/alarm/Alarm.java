@@ -72,6 +72,15 @@ public record Alarm(String type, String about, String reason, String description
     /** The cluster's CA or a certificate between members expires within a year, or a member has missed a rotation of the CA. */
     public static final String CLUSTER_CERTIFICATE_NOT_RENEWED = "clusterCertificateNotRenewed";
 
+    /** A node cannot read a secret from a file that its options name. {@link #about} is the node, a slash and the option. */
+    public static final String SECRET_UNUSABLE = "secretUnusable";
+
+    /** A node uses a secret whose file may hold something else. {@link #about} is the node, a slash and the option. */
+    public static final String SECRET_AMBIGUOUS = "secretAmbiguous";
+
+    /** A stored secret is the predictable output of a tool, such as a header or a template. It keeps working until it is replaced. */
+    public static final String SECRET_GUESSABLE = "secretGuessable";
+
     /** The XMPP service is disabled on a node. */
     public static final String XMPP_DISABLED = "xmppDisabled";
 

@@ -177,7 +177,7 @@ public final class PkiCommands implements Subsystem {
         }
         EncryptedKeys.Unlocked unlocked = EncryptedKeys.unlockWithoutPassword(file);
         if (unlocked == null) {
-            String password = request.secret(PASSWORD_FILE, "password", false);
+            String password = request.existingSecret(PASSWORD_FILE, "password");
             unlocked = EncryptedKeys.unlock(file, password.toCharArray());
         }
         List<String> lines = new ArrayList<>();

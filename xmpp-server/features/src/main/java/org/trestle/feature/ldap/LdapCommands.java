@@ -249,7 +249,7 @@ public final class LdapCommands implements Subsystem {
         String jid = prepared(request.argument(0), CredentialNormalizer::bareJid);
         String domain = configured(jid.substring(jid.indexOf('@') + 1));
         String password =
-                prepared(request.secret("--password-file", "password", false), CredentialNormalizer::password);
+                prepared(request.existingSecret("--password-file", "password"), CredentialNormalizer::password);
         List<LdapLoginReport.StepResult> steps = new ArrayList<>();
         LdapLoginStep.Trace trace =
                 (step, passed, details) -> steps.add(new LdapLoginReport.StepResult(step, passed, details));

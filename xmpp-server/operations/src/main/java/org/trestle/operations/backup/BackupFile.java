@@ -68,9 +68,9 @@ final class BackupFile {
         String source = file.equals("-") ? "standard input" : file;
         String header = SecretFileParser.firstLine(content);
         try {
-            String passphrase = SecretFileParser.of(content, PASSPHRASE_NAME, source);
-            if (passphrase.equals(header) || !opens(request, backup, header)) {
-                return passphrase;
+            SecretFileParser.Reading reading = SecretFileParser.read(content, PASSPHRASE_NAME, source);
+            if (reading.secret().equals(header) || !opens(request, backup, header)) {
+                return request.acceptWithWarning(reading);
             }
         } catch (ConsoleException refused) {
             if (!opens(request, backup, header)) {

@@ -39,7 +39,7 @@ public record ClusterConfig(
         boolean allowsNew,
         @Nullable ClusterSecretFile secret) {
     private static final String PEERS = "trestle.cluster.peers";
-    private static final String SECRET_FILE = "trestle.cluster.secret-file";
+    private static final String SECRET_FILE = ClusterSecretFile.OPTION;
     private static final String ALLOW_NEW = "trestle.cluster.allow-new";
     private static final int MAX_PEERS = 15;
     private static final Pattern HOST_NAME = Pattern.compile("[a-z0-9_.-]+");

@@ -11,6 +11,7 @@ import java.text.Normalizer;
 import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.formation.ConfiguredPeers;
 import org.trestle.cluster.pki.ClusterSecret;
+import org.trestle.runtime.console.ConfiguredSecret;
 import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -26,26 +27,48 @@ public record ClusterSecretFile(Path path) implements ConfiguredPeers.SecretSour
     private static final int MAX_BYTES = 64 << 10;
     private static final String REMEDY = ". Create it with \"openssl rand -hex 32\", and give every node the same file";
 
+    /** The name of the option. */
+    public static final String OPTION = "trestle.cluster.secret-file";
+
+    /** Accepts an ambiguous file, because the cluster may already depend on it. */
     @Override
     public ClusterSecret read() throws IOException {
         byte[] bytes = readBytes();
+        String text = parse(bytes).secret();
+        return new ClusterSecret(
+                TextDecoder.isFullyDecoded(text)
+                        ? Normalizer.normalize(text, Normalizer.Form.NFC).getBytes(StandardCharsets.UTF_8)
+                        : bytes);
+    }
 
+    @Override
+    public void checkForNewCluster() throws IOException {
+        String objection = parse(readBytes()).objection();
+        if (objection != null) {
+            throw new IOException(objection + REMEDY);
+        }
+    }
+
+    public ConfiguredSecret asConfiguredSecret() {
+        return new ConfiguredSecret(
+                OPTION, "no machine can join through this node by itself", () -> parse(readBytes()));
+    }
+
+    private SecretFileParser.Reading parse(byte[] bytes) throws IOException {
         if (bytes.length > MAX_BYTES) {
             throw invalid("is larger than " + (MAX_BYTES >> 10) + " KiB" + REMEDY);
         }
-        String text;
+        SecretFileParser.Reading reading;
         try {
-            text = SecretFileParser.allLines(bytes, "secret", "the file");
+            reading = SecretFileParser.key(bytes, "secret", name());
         } catch (ConsoleException refused) {
-            throw invalid("cannot be used: " + refused.getMessage() + REMEDY);
+            throw new IOException(refused.getMessage() + REMEDY, refused);
         }
-        boolean isText = TextDecoder.isFullyDecoded(text);
-        if ((isText ? text.length() : bytes.length) < MIN_LENGTH) {
+        String text = reading.secret();
+        if ((TextDecoder.isFullyDecoded(text) ? text.length() : bytes.length) < MIN_LENGTH) {
             throw invalid("has fewer than " + MIN_LENGTH + " characters" + REMEDY);
         }
-
-        return new ClusterSecret(
-                isText ? Normalizer.normalize(text, Normalizer.Form.NFC).getBytes(StandardCharsets.UTF_8) : bytes);
+        return reading;
     }
 
     private byte[] readBytes() throws IOException {
@@ -64,6 +87,10 @@ public record ClusterSecretFile(Path path) implements ConfiguredPeers.SecretSour
     }
 
     private IOException invalid(String problem) {
-        return new IOException(path + " (trestle.cluster.secret-file) " + problem);
+        return new IOException(name() + " " + problem);
+    }
+
+    private String name() {
+        return path + " (" + OPTION + ")";
     }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
  * An entry as the settings file states it.
  *
  * @param unread the reasons why optional references could not be read, by field
+ * @param objections the reasons why the files of secrets are ambiguous, by field
  * @param lines the line of each field
  */
 record DeclaredEntry(
@@ -16,9 +17,10 @@ record DeclaredEntry(
         int line,
         Map<String, List<String>> values,
         Map<String, String> unread,
+        Map<String, String> objections,
         Map<String, Integer> lines) {
     DeclaredEntry(String name, int line) {
-        this(name, line, new LinkedHashMap<>(), new LinkedHashMap<>(), new HashMap<>());
+        this(name, line, new LinkedHashMap<>(), new LinkedHashMap<>(), new LinkedHashMap<>(), new HashMap<>());
     }
 
     /** Returns an entry that the file does not have. */
@@ -31,7 +33,8 @@ record DeclaredEntry(
     }
 
     DeclaredEntry copy() {
-        return new DeclaredEntry(name, line, new LinkedHashMap<>(values), new LinkedHashMap<>(unread), lines);
+        return new DeclaredEntry(
+                name, line, new LinkedHashMap<>(values), new LinkedHashMap<>(unread), objections, lines);
     }
 
     int lineOf(String field) {

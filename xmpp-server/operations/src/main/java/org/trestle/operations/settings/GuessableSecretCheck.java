@@ -14,6 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.admin.alarm.BackgroundAlarmSource;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingType;
@@ -21,7 +24,8 @@ import org.trestle.admin.capability.SettingType.Trait;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.capability.SettingsSection.Field;
 import org.trestle.admin.capability.SettingsSection.View;
-import org.trestle.auth.csv.SecretPlaceholders;
+import org.trestle.auth.csv.SecretLookalike;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.crypto.Digests;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -30,14 +34,16 @@ import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
- * Lets the doctor name the stored secrets that are placeholders or weak, whichever command has set them. It never says what
- * such a secret is. A hashed password can only be compared with a few guesses, so the results of those are cached. Thread-safe.
+ * Lets the doctor name the stored secrets that are placeholders or weak, whichever command has set them, and raises an alarm for
+ * the placeholders. It never says what such a secret is. A hashed password can only be compared with a few guesses, so the
+ * results of those are cached. Thread-safe.
  */
 final class GuessableSecretCheck implements Subsystem {
     private static final int MIN_CHARS = 8;
     private static final int MAX_NAMES_SHOWN = 20;
     private static final int MAX_CACHED = 10_000;
     private static final Duration MAX_GUESSING_TIME = Duration.ofSeconds(2);
+    private static final Duration ALARM_INTERVAL = Duration.ofSeconds(30);
 
     /** A file that is this long holds a key, whose text begins with a header by design. */
     private static final int MIN_KEY_FILE_CHARS = 100;
@@ -55,7 +61,10 @@ final class GuessableSecretCheck implements Subsystem {
             "null",
             "{{ password }}",
             "{{ admin_password }}",
-            "${ADMIN_PASSWORD}");
+            "${ADMIN_PASSWORD}",
+            "ADMIN_PASSWORD=",
+            "username,password",
+            "====== Secret Path ======");
     private static final List<String> COMMON_PASSWORDS =
             List.of("admin", "password", "changeme", "secret", "trestle", "test", "1234", "123456", "12345678");
 
@@ -68,6 +77,7 @@ final class GuessableSecretCheck implements Subsystem {
 
     private final NodeContext node;
     private final List<Capability> capabilities;
+    private final BackgroundAlarmSource alarmSource;
 
     /** The keys are hashes of the secrets' versions. */
     private final Map<String, Verdict> cache = new ConcurrentHashMap<>();
@@ -75,6 +85,12 @@ final class GuessableSecretCheck implements Subsystem {
     GuessableSecretCheck(NodeContext node, List<Capability> capabilities) {
         this.node = node;
         this.capabilities = capabilities;
+        this.alarmSource = new BackgroundAlarmSource(
+                List.of(),
+                this::alarms,
+                ALARM_INTERVAL,
+                BoundedExecutors.create("stored-secrets", 1, 1),
+                node.timers()::nanos);
     }
 
     @Override
@@ -89,15 +105,37 @@ final class GuessableSecretCheck implements Subsystem {
 
     @Override
     public List<DiagnosticFinding> findings() throws ConsoleException {
-        List<SettingsSection<?>> sections = Capability.settingsOf(capabilities);
-        long deadline = System.nanoTime() + MAX_GUESSING_TIME.toNanos();
-        Map<Verdict, List<String>> found = new TreeMap<>();
-        for (SettingsSection<?> section : sections) {
-            check(section, deadline, found);
-        }
+        Map<Verdict, List<String>> found = verdicts(MAX_GUESSING_TIME);
+        alarmSource.expire();
         return found.entrySet().stream()
                 .flatMap(each -> Stream.ofNullable(finding(each.getKey(), each.getValue())))
                 .toList();
+    }
+
+    AlarmTracker.Source alarmSource() {
+        return alarmSource;
+    }
+
+    /** Guessing is too expensive for the background, so a hashed password counts only after the doctor has tested it. */
+    private List<Alarm> alarms() {
+        List<String> settings;
+        try {
+            settings = verdicts(Duration.ZERO).get(Verdict.PLACEHOLDER);
+        } catch (ConsoleException unexpected) {
+            throw new IllegalStateException("only a guess can be refused", unexpected);
+        }
+        return Stream.ofNullable(settings == null ? null : finding(Verdict.PLACEHOLDER, settings))
+                .map(found -> new Alarm(Alarm.SECRET_GUESSABLE, "", "error", found.description(), found.remedy()))
+                .toList();
+    }
+
+    private Map<Verdict, List<String>> verdicts(Duration guessingTime) throws ConsoleException {
+        long deadline = System.nanoTime() + guessingTime.toNanos();
+        Map<Verdict, List<String>> found = new TreeMap<>();
+        for (SettingsSection<?> section : Capability.settingsOf(capabilities)) {
+            check(section, deadline, found);
+        }
+        return found;
     }
 
     private <T> void check(SettingsSection<T> section, long deadline, Map<Verdict, List<String>> found)
@@ -125,7 +163,7 @@ final class GuessableSecretCheck implements Subsystem {
         if (type.is(Trait.CONTENT) && secret.length() >= MIN_KEY_FILE_CHARS) {
             return Verdict.NOT_GUESSED;
         }
-        if (SecretPlaceholders.describe(secret) != null) {
+        if (SecretLookalike.isGuessable(secret)) {
             return Verdict.PLACEHOLDER;
         }
         boolean weak = COMMON_PASSWORDS.contains(secret.toLowerCase(Locale.ROOT))
@@ -139,7 +177,7 @@ final class GuessableSecretCheck implements Subsystem {
             throws ConsoleException {
         String key = Digests.sha256Hex(version);
         Verdict known = cache.get(key);
-        if (known != null || System.nanoTime() - deadline > 0) {
+        if (known != null || System.nanoTime() - deadline >= 0) {
             return Objects.requireNonNullElse(known, Verdict.UNCHECKED);
         }
         String user = name.replaceFirst("@.*", "");
@@ -168,7 +206,7 @@ final class GuessableSecretCheck implements Subsystem {
                 new DiagnosticFinding(
                         Layer.LOGIN,
                         Set.of(),
-                        "these secrets are the header of a file, a comment or a template, so anybody can guess them: "
+                        "these secrets are a header, a template or other output of a tool, so anybody can guess them: "
                                 + names,
                         "correct their files and set them again now, for example with \"settings apply <file>\"; then check who has used them");
             case WEAK ->

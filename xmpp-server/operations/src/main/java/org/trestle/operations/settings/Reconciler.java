@@ -132,6 +132,10 @@ final class Reconciler {
         return collect(SectionReconciler::notCompared);
     }
 
+    List<String> ambiguousSecrets() {
+        return collect(SectionReconciler::ambiguousSecrets);
+    }
+
     List<String> lockouts() {
         return collect(SectionReconciler::lockouts);
     }

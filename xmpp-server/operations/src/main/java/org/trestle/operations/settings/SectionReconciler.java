@@ -235,6 +235,10 @@ final class SectionReconciler<T> {
     private void checkField(DeclaredEntry entry, EntryComparison<T> comparison, Field<T> field, Set<String> differing)
             throws ConsoleException {
         String name = field.name();
+        String objection = entry.objections().get(name);
+        if (objection != null && differing.contains(name)) {
+            throw new ConsoleException(objection);
+        }
         String unread = entry.unread().get(name);
         if (unread != null
                 && !merge(entry.name()).isRevoked(name)
@@ -318,6 +322,15 @@ final class SectionReconciler<T> {
     List<String> notCompared() {
         return entries.values().stream()
                 .flatMap(entry -> entry.unread().entrySet().stream()
+                        .map(field -> SettingsFileWriter.path(section, entry.name(), field.getKey()) + ": "
+                                + field.getValue()))
+                .toList();
+    }
+
+    /** Returns the secrets whose files are ambiguous, each with the reason. A file that passes the check changes none of them. */
+    List<String> ambiguousSecrets() {
+        return entries.values().stream()
+                .flatMap(entry -> entry.objections().entrySet().stream()
                         .map(field -> SettingsFileWriter.path(section, entry.name(), field.getKey()) + ": "
                                 + field.getValue()))
                 .toList();

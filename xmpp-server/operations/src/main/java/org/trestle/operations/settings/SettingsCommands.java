@@ -71,7 +71,9 @@ public final class SettingsCommands {
 
     public static void install(NodeContext node, List<Capability> capabilities) {
         node.hooks().addCommands(definitions(), new SettingsCommands(node, capabilities));
-        node.hooks().add(new GuessableSecretCheck(node, capabilities));
+        GuessableSecretCheck secrets = new GuessableSecretCheck(node, capabilities);
+        node.hooks().add(secrets);
+        node.hooks().addAlarms(secrets.alarmSource());
         node.hooks().setChangeDetectors(new ChangeDetectors(node, capabilities)::of);
     }
 
@@ -131,7 +133,7 @@ public final class SettingsCommands {
 
     private Report diff(ConsoleRequest request) throws ConsoleException, IOException {
         Reconciler file = read(request);
-        return Report.of(file.plan(), file);
+        return report(request, file.plan(), file);
     }
 
     private Report apply(ConsoleRequest request) throws ConsoleException, IOException {
@@ -142,6 +144,14 @@ public final class SettingsCommands {
                         ? List.of()
                         : DestructiveOperationLock.runInTurn(
                                 node.cluster(), "settings apply", MAX_WAIT_FOR_OTHERS, file::apply);
+        return report(request, changes, file);
+    }
+
+    private static Report report(ConsoleRequest request, List<SettingChange> changes, Reconciler file)
+            throws ConsoleException {
+        file.ambiguousSecrets()
+                .forEach(secret ->
+                        request.progress("WARNING: the cluster keeps its secret for " + TerminalEscaper.of(secret)));
         return Report.of(changes, file);
     }
 

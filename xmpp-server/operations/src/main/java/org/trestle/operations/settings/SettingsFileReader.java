@@ -209,10 +209,19 @@ final class SettingsFileReader {
             throw new ConsoleException(
                     "the referenced files have more than " + (MAX_REFERENCED_BYTES >> 20) + " MiB in total");
         }
-        String text = field.type().is(Trait.CONTENT)
-                ? SettingType.content(content)
-                : SecretFileParser.of(content, "secret", source.text());
-        entry.values().put(field.name(), List.of(field.type().parser().parse(text)));
+        SecretFileParser.Reading reading = field.type().is(Trait.CONTENT)
+                ? SecretFileParser.Reading.unambiguous(SettingType.content(content))
+                : SecretFileParser.read(content, "secret", source.text());
+        try {
+            entry.values().put(field.name(), List.of(field.type().parser().parse(reading.secret())));
+        } catch (ConsoleException | RuntimeException invalid) {
+            // An invalid secret cannot be in use, and an objection names the cause better.
+            reading.requireUnambiguous();
+            throw invalid;
+        }
+        if (reading.objection() != null) {
+            entry.objections().put(field.name(), reading.objection());
+        }
     }
 
     /** Asks the operator's own process. The path always has a slash, because a plain name could select a file in the node's pki directory. */

@@ -60,14 +60,38 @@ final class ClusterSecretFileTest {
     }
 
     @Test
-    void theDoctorReportsAMissingOrWorldReadableFile() throws IOException {
+    void theDoctorReportsAWorldReadableFile() throws IOException {
         Path file = folder.resolve("secret");
         ClusterSecretCheck check = new ClusterSecretCheck(new ClusterSecretFile(file));
-        assertTrue(check.findings().get(0).remedy().contains("does not exist"));
         Files.setPosixFilePermissions(Files.writeString(file, SECRET), PosixFilePermissions.fromString("rw-r--r--"));
         assertTrue(check.findings().get(0).remedy().contains("chmod o-r"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
         assertEquals(List.of(), check.findings());
+    }
+
+    @Test
+    void onlyAnExistingClusterAcceptsAnAmbiguousFile() throws IOException {
+        ClusterSecretFile file = new ClusterSecretFile(folder.resolve("secret"));
+        for (String content : List.of(
+                "{\"errors\":[\"permission denied\"]}",
+                "TRESTLE_CLUSTER_SECRET=",
+                "vault:secret/data/trestle#cluster",
+                "-----BEGIN CERTIFICATE-----\n" + SECRET)) {
+            String inUse = proof(content);
+            assertTrue(assertThrows(IOException.class, file::checkForNewCluster)
+                    .getMessage()
+                    .contains("# verbatim"));
+            assertEquals(inUse, proof("# verbatim\n" + content));
+            file.checkForNewCluster();
+        }
+        for (String content : List.of(
+                SECRET + " \n",
+                "CLUSTER_SECRET=" + SECRET,
+                "-----BEGIN EC PRIVATE KEY-----\n" + SECRET,
+                "correct horse\nbattery\nstaple")) {
+            proof(content);
+            file.checkForNewCluster();
+        }
     }
 
     @Test

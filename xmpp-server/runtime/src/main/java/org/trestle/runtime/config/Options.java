@@ -18,8 +18,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.csv.SecretPlaceholders;
+import org.trestle.auth.csv.SecretLookalike;
 import org.trestle.cluster.api.Placement;
 
 /**
@@ -32,6 +33,8 @@ public final class Options {
     /** The values of these options never appear in messages. */
     private static final Set<String> SECRETS =
             Set.of("trestle.turn.users", "trestle.turn.keys", "trestle.bridge.secret", "trestle.connector.secrets");
+
+    private static final Set<String> NAMED_SECRETS = Set.of("trestle.turn.users", "trestle.connector.secrets");
 
     /** Matches the user name and password of a URL. */
     private static final Pattern URL_USER = Pattern.compile("://[^\"]*@");
@@ -211,8 +214,7 @@ public final class Options {
     public <T> List<T> list(String name, String expected, Function<String, T> read) throws ConfigurationException {
         for (String item : this.<List<String>>read(name, expected, () -> config.getStringList(name))) {
             refusePlaceholder(name, item);
-            // An item can have the form name:password or name=secret.
-            refusePlaceholder(name, item.replaceFirst("^[^:=]*[:=]", ""));
+            refusePlaceholder(name, withoutName(item));
         }
         return this.<List<T>>read(
                 name,
@@ -220,13 +222,36 @@ public final class Options {
                 () -> config.getStringList(name).stream().map(read).toList());
     }
 
+    /** An item can have the form name:password or name=secret. */
+    private static String withoutName(String item) {
+        return item.replaceFirst("^[^:=]*[:=]", "");
+    }
+
     private void refusePlaceholder(String name, String text) throws ConfigurationException {
-        String placeholder = SECRETS.contains(name)
-                ? SecretPlaceholders.describe(text.strip().lines().findFirst().orElse(""))
+        SecretLookalike other = SECRETS.contains(name)
+                ? SecretLookalike.of(text.strip().lines().findFirst().orElse(""))
                 : null;
-        if (placeholder != null) {
-            throw invalid(name, "a secret, but found " + placeholder);
+        if (other != null && other.isPlaceholder()) {
+            throw invalid(name, "a secret, but found " + other.description());
         }
+    }
+
+    /** Returns a warning for each option with a secret that is the predictable output of a tool. It may be in use, so it is not refused. */
+    public List<String> secretWarnings() {
+        return SECRETS.stream()
+                .sorted()
+                .filter(name -> !isNull(name) && secretsIn(name).anyMatch(SecretLookalike::isGuessable))
+                .map(
+                        name -> where(value(name).origin()) + name
+                                + " has a secret that looks like the output of a tool, so others can guess it; replace it with a random one")
+                .toList();
+    }
+
+    private Stream<String> secretsIn(String name) {
+        Object value = value(name).unwrapped();
+        Stream<String> texts =
+                (value instanceof List<?> items ? items.stream() : Stream.of(value)).map(String::valueOf);
+        return NAMED_SECRETS.contains(name) ? texts.map(Options::withoutName) : texts;
     }
 
     public ConfigurationException invalid(String name, String expected) {

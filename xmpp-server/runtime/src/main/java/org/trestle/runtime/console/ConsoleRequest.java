@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
 
@@ -95,6 +96,24 @@ public record ConsoleRequest(
             throw new ConsoleException("the two entries do not match; nothing was changed");
         }
         return first;
+    }
+
+    /** Like {@link #secret}, for a secret that is only tried. An ambiguous file can do no harm then, so it causes only a warning. */
+    public String existingSecret(String option, String secretName) throws IOException, ConsoleException {
+        String file = option(option);
+        if (file == null || terminal.suppliedSecret(option) != null) {
+            return secret(option, secretName, false);
+        }
+        return acceptWithWarning(
+                SecretFileParser.read(terminal.file(file), secretName, file.equals("-") ? "standard input" : file));
+    }
+
+    /** Returns a secret that is already in use, and warns if its file is ambiguous. */
+    public String acceptWithWarning(SecretFileParser.Reading reading) {
+        if (reading.objection() != null) {
+            progress("WARNING: " + TerminalEscaper.of(reading.objection()));
+        }
+        return reading.secret();
     }
 
     private String promptFor(String prompt, String option, String secretName) throws IOException, ConsoleException {

@@ -3,108 +3,169 @@ package org.trestle.runtime.console;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.csv.SecretLookalike;
 import org.trestle.auth.csv.SecretPlaceholders;
 import org.trestle.auth.csv.TextDecoder;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
- * Reads every secret that comes from a file, a variable or standard input. It refuses ambiguous input and
- * {@link SecretPlaceholders}, because an operator cannot view the stored secret later to find the mistake.
+ * Reads every secret that comes from a file, a variable or standard input. Empty lines are ignored, and the others must
+ * follow this grammar, because an operator cannot view the stored secret later to find a mistake:
+ *
+ * <pre>
+ * file    = { comment } ( secret | "# verbatim" any-line ) { any-line }
+ * comment = a line that begins with #, //, ;, % or --, and then a space
+ * secret  = a line of random characters or of words, which is no {@link SecretLookalike}
+ * </pre>
+ *
+ * <p>Any other file is ambiguous. It cannot set a new secret, but a secret that is in use is still {@linkplain #read read}.
  */
 public final class SecretFileParser {
-    /** Matches a labelled line such as "password: secret". */
-    private static final Pattern LABEL = Pattern.compile(
-            "(?iu)\\s*(password|passwd|pass|secret|passwort|kennwort|mot de passe|contraseña)\\s*[:=].*");
-
-    /** Matches a line that may be a secret if it is alone, but a comment, a heading or another setting if more lines follow. */
-    private static final Pattern STRUCTURE =
-            Pattern.compile("(#|//|;|/\\*|<!--).*|\\[.*]|(export )?[\\w.-]+\\s*(:(\\s.*)?|=[^=].*)");
+    /** The line with which an operator insists on the next one. It is a comment, so it does not change a key. */
+    private static final String VERBATIM = "# verbatim";
 
     /** The members of a cluster must derive the same key from a file in every release, so these two patterns cannot change. */
     private static final Pattern COMMENT_IN_KEY = Pattern.compile("#+(\\s.*)?");
 
     private static final Pattern INVISIBLE_IN_KEY = Pattern.compile("[\\p{Z}\\p{Cc}\\p{Cf}]");
 
+    private static final Pattern PEM_KEY = Pattern.compile("(?i)-----BEGIN [\\w ]*(PRIVATE|STATIC) KEY");
+    private static final int MIN_RANDOM_KEY_CHARS = 16;
+
+    /**
+     * What a file holds.
+     *
+     * @param objection why the file is ambiguous, and how to insist; null if it follows the grammar
+     * @param isPlaceholder whether the line is one that nobody would choose as a secret
+     */
+    public record Reading(String secret, @Nullable String objection, boolean isPlaceholder) {
+        public static Reading unambiguous(String secret) {
+            return new Reading(secret, null, false);
+        }
+
+        /** Returns the secret for a purpose for which it is new. */
+        public String requireUnambiguous() throws ConsoleException {
+            if (objection != null) {
+                throw new ConsoleException(objection);
+            }
+            return secret;
+        }
+
+        /** Omits the secret. */
+        @Override
+        public String toString() {
+            return String.valueOf(objection);
+        }
+    }
+
     private SecretFileParser() {}
 
-    /** Returns the first line that is neither empty nor a comment. Password managers put notes below it. */
+    /** Returns a new secret, and refuses an ambiguous file. */
     public static String of(byte[] file, String secretName, String name) throws ConsoleException {
-        List<String> lines = contentLines(TextDecoder.decode(file), secretName, name);
-        String line = lines.get(0);
-        if (!TextDecoder.isFullyDecoded(line)) {
-            throw new ConsoleException("the " + secretName + " in " + name + " is not UTF-8; " + TextDecoder.ADVICE);
-        }
-        if (!line.equals(TextDecoder.trim(line))) {
-            throw new ConsoleException("the " + secretName + " in " + name
-                    + " has leading or trailing whitespace, which may be invisible; remove it, or enter "
-                    + "the value at the prompt if the whitespace is intended");
-        }
-        if (LABEL.matcher(line).matches()) {
-            throw new ConsoleException("the first line of " + name + " has a label before the " + secretName
-                    + "; remove the label, or enter the value at the prompt if the whole line is intended");
-        }
-        String placeholder = SecretPlaceholders.describe(line);
-        if (placeholder != null) {
-            throw notASecret(name, placeholder, secretName);
-        }
-        if (lines.size() > 1 && STRUCTURE.matcher(line).matches()) {
-            throw new ConsoleException(name
-                    + " has several lines, and the first looks like a comment or a setting; remove everything but the "
-                    + secretName);
-        }
-        return line;
+        return read(file, secretName, name).requireUnambiguous();
     }
 
-    /** Reads a token, around which whitespace is harmless. It is empty if the input is. */
-    public static String token(byte[] file, String name) throws ConsoleException {
-        return firstLine(file).isEmpty() ? "" : allLines(file, "token", name);
-    }
-
-    /** Returns all lines of a key as one text, without the whitespace and comments that editors and deployment tools change. */
-    public static String allLines(byte[] file, String secretName, String name) throws ConsoleException {
+    /** Reads a secret that may be in use. It fails only if the file has no line that could be the secret. */
+    public static Reading read(byte[] file, String secretName, String name) throws ConsoleException {
         String text = TextDecoder.decode(file);
-        List<String> lines = contentLines(text, secretName, name);
-        if (TextDecoder.isFullyDecoded(text)
-                && lines.stream().map(TextDecoder::trim).anyMatch(SecretPlaceholders::isTemplate)) {
-            throw notASecret(name, "a template that was not expanded", secretName);
+        List<String> lines = nonEmptyLines(text);
+        int position = secretPosition(lines, secretName, name);
+        String line = lines.get(position);
+        if (!TextDecoder.isFullyDecoded(line)) {
+            throw SecretPlaceholders.isEncrypted(text)
+                    ? notASecret(name, SecretLookalike.ENCRYPTED.description(), secretName)
+                    : new ConsoleException(
+                            "the " + secretName + " in " + name + " is not UTF-8; " + TextDecoder.ADVICE);
         }
-        return text.lines()
+        List<String> notes = lines.subList(position + 1, lines.size());
+        SecretLookalike other = isInsistedOn(lines, position) ? null : SecretLookalike.of(line, notes);
+        // An encryption tool may keep the structure of a document, and replace only its values.
+        return reading(
+                line,
+                other != null && SecretPlaceholders.isEncrypted(text) ? SecretLookalike.ENCRYPTED : other,
+                secretName,
+                name);
+    }
+
+    /** Reads a token, around which whitespace is harmless, and whose own format is checked. It is empty if the input is. */
+    public static String token(byte[] file, String name) throws ConsoleException {
+        return firstLine(file).isEmpty() ? "" : key(file, "token", name).secret();
+    }
+
+    /**
+     * Returns all lines of a key as one text, without the whitespace and comments that editors and deployment tools change.
+     * Since every line counts, random bytes, a private key in PEM and a random value with a label are unambiguous too.
+     */
+    public static Reading key(byte[] file, String secretName, String name) throws ConsoleException {
+        String text = TextDecoder.decode(file);
+        List<String> lines = nonEmptyLines(text).stream().map(TextDecoder::trim).toList();
+        int position = secretPosition(lines, secretName, name);
+        String key = text.lines()
                 .filter(line -> !COMMENT_IN_KEY.matcher(TextDecoder.trim(line)).matches())
                 .map(line -> INVISIBLE_IN_KEY.matcher(line).replaceAll(""))
                 .collect(Collectors.joining());
+        if (isInsistedOn(lines, position)) {
+            return Reading.unambiguous(key);
+        }
+        if (SecretPlaceholders.isEncrypted(text)) {
+            throw notASecret(name, SecretLookalike.ENCRYPTED.description(), secretName);
+        }
+        if (!TextDecoder.isFullyDecoded(text)) {
+            return Reading.unambiguous(key);
+        }
+        if (lines.stream()
+                .anyMatch(line -> !SecretPlaceholders.isComment(line) && SecretPlaceholders.isTemplate(line))) {
+            throw notASecret(name, SecretLookalike.TEMPLATE.description(), secretName);
+        }
+        String first = lines.get(position);
+        boolean random = PEM_KEY.matcher(text).find()
+                || SecretLookalike.hasRandomValue(
+                        INVISIBLE_IN_KEY.matcher(first).replaceAll(""), MIN_RANDOM_KEY_CHARS);
+        return reading(key, random ? null : SecretLookalike.of(first), secretName, name);
     }
 
     /** Returns the first line that is not empty, without any check. Releases before 1.3.0 took that for the secret. */
     public static String firstLine(byte[] file) {
-        return nonEmptyLines(TextDecoder.decode(file)).findFirst().orElse("");
+        return nonEmptyLines(TextDecoder.decode(file)).stream().findFirst().orElse("");
     }
 
-    private static Stream<String> nonEmptyLines(String text) {
-        return text.lines().filter(line -> !TextDecoder.trim(line).isEmpty());
+    private static List<String> nonEmptyLines(String text) {
+        return text.lines().filter(line -> !TextDecoder.trim(line).isEmpty()).toList();
     }
 
-    private static List<String> contentLines(String text, String secretName, String name) throws ConsoleException {
-        if (SecretPlaceholders.isEncrypted(text)) {
-            throw new ConsoleException(
-                    name + " is still encrypted; decrypt it in the step that installs the " + secretName);
-        }
-        if (nonEmptyLines(text).findAny().isEmpty()) {
+    private static int secretPosition(List<String> lines, String secretName, String name) throws ConsoleException {
+        if (lines.isEmpty()) {
             throw new ConsoleException("the " + secretName + " is empty: no text in " + name);
         }
-        // Random bytes can begin like a comment.
-        List<String> lines = nonEmptyLines(text)
-                .filter(line ->
-                        !TextDecoder.isFullyDecoded(line) || !SecretPlaceholders.isComment(TextDecoder.trim(line)))
-                .toList();
-        if (lines.isEmpty()) {
-            throw notASecret(name, "only comments", secretName);
+        for (int position = 0; position < lines.size(); position++) {
+            String line = lines.get(position);
+            // Random bytes can begin like a comment.
+            if (isInsistedOn(lines, position)
+                    || !TextDecoder.isFullyDecoded(line)
+                    || !SecretPlaceholders.isComment(TextDecoder.trim(line))) {
+                return position;
+            }
         }
-        return lines;
+        throw notASecret(name, "only comments", secretName);
+    }
+
+    private static boolean isInsistedOn(List<String> lines, int position) {
+        return position > 0 && TextDecoder.trim(lines.get(position - 1)).equalsIgnoreCase(VERBATIM);
+    }
+
+    private static Reading reading(String secret, @Nullable SecretLookalike other, String secretName, String name) {
+        return other == null
+                ? Reading.unambiguous(secret)
+                : new Reading(secret, objection(name, other.description(), secretName), other.isPlaceholder());
     }
 
     private static ConsoleException notASecret(String name, String content, String secretName) {
-        return new ConsoleException(
-                name + " holds " + content + " instead of the " + secretName + "; correct the step that writes it");
+        return new ConsoleException(objection(name, content, secretName));
+    }
+
+    private static String objection(String name, String content, String secretName) {
+        return name + " has " + content + " where the " + secretName + " should be; correct the step that writes it, "
+                + "or, if that line is the " + secretName + ", put the line '" + VERBATIM + "' above it";
     }
 }

@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.util.Random;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -78,7 +76,7 @@ final class SecretFileParserTest {
     void refusesEncryptedFilesTemplatesAndCommentsAsPasswordsAndAsKeys(String text) {
         byte[] file = text.getBytes(StandardCharsets.UTF_8);
         refuses(file, "the step that");
-        assertThrows(ConsoleException.class, () -> SecretFileParser.allLines(file, "key", "file"));
+        assertThrows(ConsoleException.class, () -> SecretFileParser.key(file, "key", "file"));
     }
 
     @ParameterizedTest
@@ -103,17 +101,98 @@ final class SecretFileParserTest {
         refuses((header + "\nGrüße-1\n").getBytes(StandardCharsets.UTF_8), "file ");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "username,password\nadmin,Grüße-1",
+                "\"name\";\"password\"",
+                "title,website,remarks\nops,example.com,Grüße-1",
+                "password\nGrüße-1",
+                "Trestle production\nlogin: ops\nPassword: Grüße-1",
+                "====== Secret Path ======\nsecret/data/admin",
+                "NAME     TYPE     DATA\nadmin    Opaque   1",
+                "+--------+\n| Grüße-1 |",
+                "| a | b |",
+                "ADMIN_PASSWORD=",
+                "PGPASSWORD=Grüße-1",
+                "DB_PW = Grüße-1",
+                "- password: Grüße-1",
+                "data:\n  admin: Grüße-1",
+                "Mot de passe : Grüße-1",
+                "vault:secret/data/trestle#password",
+                "arn:aws:secretsmanager:eu-west-1:1234:secret:trestle",
+                "ssm:/production/trestle",
+                "env:TRESTLE_ADMIN",
+                "https://vault.example.com/v1/x",
+                "/run/secrets/admin",
+                "secret/data/trestle",
+                "projects/123456/secrets/admin/versions/latest",
+                "@Microsoft.KeyVault(SecretUri=https://a.example.net/secrets/b)",
+                "Sensitive [value redacted]",
+                "(sensitive value)",
+                "[object Object]",
+                "System.Security.SecureString",
+                "map[password:Grüße-1]",
+                "\"Xk7-real-pw\"",
+                "b'Xk7realpw'",
+                "{'pw': 'Grüße-1'}",
+                "[{\"id\":1}]",
+                "{\"errors\":[\"permission denied\"]}",
+                "<Error><Code>AccessDenied</Code></Error>",
+                "********",
+                "***REDACTED***",
+                "Error: admin is not in the password store.",
+                "bash: vault: command not found",
+                "No value found at secret/data/trestle",
+                "404 page not found",
+                "GrÃ¼ÃŸe-1",
+                "Grüße-1\u001A",
+                " Grüße-1"
+            })
+    void anAmbiguousFileIsRefusedUnlessItIsInUseOrInsistedOn(String text) throws ConsoleException {
+        String line = text.lines().findFirst().orElseThrow();
+        refuses(text.getBytes(StandardCharsets.UTF_8), "put the line '# verbatim' above it");
+        assertEquals(
+                line,
+                SecretFileParser.read(text.getBytes(StandardCharsets.UTF_8), "password", "file")
+                        .secret());
+        assertEquals(line, of("# Ansible managed\r\n# verbatim\r\n" + text));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "x",
+                "secret",
+                "admin-password",
+                "alice's password",
+                "the local password",
+                "correct horse, battery staple!",
+                "I <3 my (brown) horse",
+                "P@ssw0rd!",
+                "Pa$$word#1",
+                "Tr0ub4dor&3",
+                "Winter,2024",
+                "Dragon[42]",
+                "!!!Summer2024!!!",
+                "#x7Kq9vLm",
+                "[x7=Kq9!vL]",
+                "x7=Kq9!vLm2Tz@4pWc8&hN3sR",
+                "пароль для сервера",
+                "会议密码"
+            })
+    void acceptsWhatPeopleChoose(String password) throws ConsoleException {
+        assertEquals(password, of(password));
+        assertEquals(password, of(password + "\nurl: chat.example.com\n"));
+    }
+
     @Test
-    void acceptsGeneratedPasswords() throws ConsoleException {
-        Random random = new Random(1);
-        for (int i = 0; i < 20_000; i++) {
-            String password = random.ints(12 + i % 20, '!', '~' + 1)
-                    .mapToObj(Character::toString)
-                    .collect(Collectors.joining());
-            assertEquals(
-                    password,
-                    SecretFileParser.of((password + "\n").getBytes(StandardCharsets.UTF_8), "password", password));
-        }
+    void aCommentCanBeInsistedOn() throws ConsoleException {
+        assertEquals("# 1", of("# verbatim\n# 1\nurl: x"));
+    }
+
+    private static String of(String text) throws ConsoleException {
+        return SecretFileParser.of(text.getBytes(StandardCharsets.UTF_8), "password", "file");
     }
 
     private static void refuses(byte[] file, String cause) {

@@ -156,6 +156,11 @@ final class JitsiSections {
                         TokenSettings::audiences,
                         (tokens, names) -> tokens.accepting(tokens.otherIssuers(), List.of(names.split(",")))
                                 .equals(tokens))
+                .check(entry -> {
+                    for (String content : entry.given("key")) {
+                        parseTokenKey(content).requireUnambiguousOrInUse(entry.stored());
+                    }
+                })
                 .put("xmpp jitsi tokens enable <> <issuer> <key>")
                 .remove("xmpp jitsi tokens disable <>")
                 .withAccess(access -> access.grant("guests", false).grant("other-issuers", null));
@@ -188,8 +193,11 @@ final class JitsiSections {
     }
 
     private static String tokenKey(String content) throws ConsoleException {
-        return TokenCommands.key(SettingType.bytes(content), "the file", Integer.MAX_VALUE)
-                .text();
+        return parseTokenKey(content).text();
+    }
+
+    private static TokenCommands.Key parseTokenKey(String content) throws ConsoleException {
+        return TokenCommands.key(SettingType.bytes(content), "the file", Integer.MAX_VALUE);
     }
 
     private static String fileKey(String content) throws ConsoleException {

@@ -65,7 +65,7 @@ final class TokenCommands {
         String domain = JitsiCommands.installation(cluster, request).domain();
         List<String> otherIssuers = list(request, "--other-issuers");
         List<String> audiences = list(request, "--audiences");
-        TokenSettings terms = settings(request).accepting(otherIssuers, audiences);
+        TokenSettings terms = settings(request, domain).accepting(otherIssuers, audiences);
         Await.appliedEverywhere(
                 cluster,
                 cluster.tables()
@@ -91,20 +91,34 @@ final class TokenCommands {
     }
 
     /** Builds the token settings. The kind of key is detected from its form: a URL, public keys, or a shared secret. */
-    private TokenSettings settings(ConsoleRequest request) throws ConsoleException, IOException {
-
+    private TokenSettings settings(ConsoleRequest request, String domain) throws ConsoleException, IOException {
         String named = request.argumentOrNull(2);
         String typed = named == null ? promptForSecret(request) : named;
         byte[] file = named == null || isUrl(named)
                 ? typed.getBytes(StandardCharsets.UTF_8)
                 : request.terminal().file(named);
         Key key = key(file, named, cluster.level());
+        key.requireUnambiguousOrInUse(TokenSettings.of(cluster.tables(), domain));
         return new TokenSettings(
                 request.argument(1), key.type(), key.text(), request.has(GUESTS), request.has(TENANTS));
     }
 
-    /** A shared secret, public keys or their URL, in the stored form. */
-    record Key(KeyType type, String text) {}
+    /**
+     * A shared secret, public keys or their URL, in the stored form.
+     *
+     * @param objection why the file of a shared secret is ambiguous, or null
+     */
+    record Key(KeyType type, String text, @Nullable String objection) {
+        Key(KeyType type, String text) {
+            this(type, text, null);
+        }
+
+        void requireUnambiguousOrInUse(@Nullable TokenSettings stored) throws ConsoleException {
+            if (objection != null && (stored == null || !stored.key().equals(text))) {
+                throw new ConsoleException(objection);
+            }
+        }
+    }
 
     /** @param named the name of the file, or null for a secret that was typed at the prompt */
     static Key key(byte[] file, @Nullable String named, int level) throws ConsoleException {
@@ -117,15 +131,16 @@ final class TokenCommands {
             if (keys != null) {
                 return new Key(KeyType.KEY, storable(encode(keys, level)));
             }
-            String secret = named == null
-                    ? new String(file, StandardCharsets.UTF_8)
-                    : SecretFileParser.of(file, "token secret", named);
+            SecretFileParser.Reading reading = named == null
+                    ? SecretFileParser.Reading.unambiguous(new String(file, StandardCharsets.UTF_8))
+                    : SecretFileParser.read(file, "token secret", named);
+            String secret = reading.secret();
             if (KEY_LOCATION.matcher(secret).find()) {
                 throw new ConsoleException(
                         "the token secret looks like the location of a key, which is not secret; give "
                                 + "the file or the complete HTTPS URL as the last argument. Nothing was changed");
             }
-            return new Key(KeyType.SECRET, storable(secret));
+            return new Key(KeyType.SECRET, storable(secret), reading.objection());
         } catch (KeyFormatException unusable) {
             throw new ConsoleException(
                     (named == null || named.equals("-") ? "the input" : named) + " contains " + unusable.getMessage()

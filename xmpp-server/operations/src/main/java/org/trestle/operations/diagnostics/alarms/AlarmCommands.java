@@ -46,6 +46,7 @@ public final class AlarmCommands implements Subsystem {
      */
     private static final Set<String> COVERED_BY_DOCTOR = Set.of(
             Alarm.CERTIFICATE_REFUSED,
+            Alarm.SECRET_GUESSABLE,
             Alarm.DISK_FULL,
             Alarm.STORE_FAILED,
             Alarm.STORE_INCOMPLETE,
@@ -130,6 +131,8 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.CERTIFICATE_NOT_RENEWED,
                     Alarm.CERTIFICATE_REFUSED ->
                 new DiagnosticFinding(Layer.CERTIFICATE, Set.of(), text, alarm.remedy());
+            case Alarm.SECRET_UNUSABLE, Alarm.SECRET_AMBIGUOUS, Alarm.SECRET_GUESSABLE ->
+                new DiagnosticFinding(Layer.LOGIN, Set.of(), text, alarm.remedy());
             case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED ->
                 new DiagnosticFinding(Layer.SERVICE, Set.of(), text, alarm.remedy());
             case Alarm.ADDRESS_UNUSABLE -> new DiagnosticFinding(Layer.ADDRESS, Set.of(), text, alarm.remedy());

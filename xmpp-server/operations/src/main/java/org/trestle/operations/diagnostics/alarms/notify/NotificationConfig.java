@@ -6,12 +6,14 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
+import org.trestle.runtime.console.ConfiguredSecret;
 
 /**
  * The {@code trestle.alarms} options.
@@ -51,7 +53,7 @@ public record NotificationConfig(
                 # A PEM file with the CA certificates for verifying the SMTP server; null uses this host's trust store.
                 bundle = null
 
-                # The SMTP user name, and a file whose first line is the password. Set both, or leave both null to send without
+                # The SMTP user name, and a file with the password. Set both, or leave both null to send without
                 # authentication.
                 user = null
                 password-file = null
@@ -125,22 +127,33 @@ public record NotificationConfig(
                 webhook(options));
     }
 
-    /** Reads the files that the options name. The node itself reads them only when it sends a notification. */
-    public void checkFiles() throws IOException {
+    /** Reads the CA certificates that the options name. The node itself reads them only when it sends a notification. */
+    public void checkBundles() throws IOException {
         if (mail != null) {
-            checkFiles(mail.bundle(), "trestle.alarms.mail.bundle", mail.password(), "password");
+            NotificationCredentialFiles.trust(mail.bundle(), "trestle.alarms.mail.bundle");
         }
         if (webhook != null) {
-            checkFiles(webhook.bundle(), "trestle.alarms.webhook.bundle", webhook.secret(), "secret");
+            NotificationCredentialFiles.trust(webhook.bundle(), "trestle.alarms.webhook.bundle");
         }
     }
 
-    private static void checkFiles(@Nullable Path bundle, String option, @Nullable Path secret, String subject)
-            throws IOException {
-        NotificationCredentialFiles.trust(bundle, option);
-        if (secret != null) {
-            NotificationCredentialFiles.secret(secret, subject);
+    public List<ConfiguredSecret> secrets() {
+        List<ConfiguredSecret> secrets = new ArrayList<>();
+        Path password = mail == null ? null : mail.password();
+        if (password != null) {
+            secrets.add(new ConfiguredSecret(
+                    "trestle.alarms.mail.password-file",
+                    "it cannot send alarms by mail",
+                    () -> NotificationCredentialFiles.reading(password, "password")));
         }
+        Path key = webhook == null ? null : webhook.secret();
+        if (key != null) {
+            secrets.add(new ConfiguredSecret(
+                    "trestle.alarms.webhook.secret-file",
+                    "it cannot send alarms to the webhook",
+                    () -> NotificationCredentialFiles.reading(key, "secret")));
+        }
+        return secrets;
     }
 
     private static @Nullable Mail mail(Options options) throws ConfigurationException {

@@ -21,9 +21,14 @@ import org.trestle.runtime.shell.ConsoleException;
 final class NotificationCredentialFiles {
     private NotificationCredentialFiles() {}
 
+    /** An ambiguous file must not silence the alarms, so its secret is used, and the node raises an alarm about it. */
     static String secret(Path file, String subject) throws IOException {
+        return reading(file, subject).secret();
+    }
+
+    static SecretFileParser.Reading reading(Path file, String subject) throws IOException {
         try {
-            return SecretFileParser.of(read(file), subject, file.toString());
+            return SecretFileParser.read(read(file), subject, file.toString());
         } catch (ConsoleException unusable) {
             throw new IOException(unusable.getMessage(), unusable);
         }
@@ -51,6 +56,10 @@ final class NotificationCredentialFiles {
     }
 
     private static byte[] read(Path file) throws IOException {
+        // Opening a named pipe would block the start of the node.
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new IOException(file + " is not a regular file");
+        }
         try {
             return Files.readAllBytes(file);
         } catch (NoSuchFileException missing) {

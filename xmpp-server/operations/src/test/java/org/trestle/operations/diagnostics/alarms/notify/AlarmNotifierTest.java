@@ -66,7 +66,8 @@ final class AlarmNotifierTest {
 
     @Test
     void aWebhookGetsASignedObjectAndNoRedirectIsFollowed() throws Exception {
-        Path secret = Files.writeString(directory.resolve("secret"), "shared\n");
+        // The file is ambiguous, which must not silence the webhook.
+        Path secret = Files.writeString(directory.resolve("secret"), "key=shared\nurl: example.com\n");
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         List<String> got = new ArrayList<>();
         server.createContext("/", exchange -> {
@@ -84,7 +85,7 @@ final class AlarmNotifierTest {
                     Instant::now, new NotificationConfig.Webhook(URI.create(address + "/hook"), null, secret));
             assertEquals("status 204", hook.send(notice(1)));
             Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec("shared".getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+            mac.init(new SecretKeySpec("key=shared".getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
             assertEquals(
                     "sha256=" + HexFormat.of().formatHex(mac.doFinal(got.get(1).getBytes(StandardCharsets.UTF_8))),
                     got.get(0));
