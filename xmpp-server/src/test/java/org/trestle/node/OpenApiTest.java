@@ -79,6 +79,17 @@ final class OpenApiTest {
     }
 
     @Test
+    void documentIsCompressedAndRevalidatedByItsTag() throws Exception {
+        HttpResponse<String> packed = server.get("/api/openapi.json", "Accept-Encoding", "gzip");
+        assertEquals("gzip", packed.headers().firstValue("content-encoding").orElseThrow());
+        String tag = packed.headers().firstValue("etag").orElseThrow();
+        assertEquals(304, server.get("/api/openapi.json", "If-None-Match", tag).statusCode());
+        HttpResponse<String> other =
+                server.get("/api/openapi.json", "If-None-Match", "\"other\"", "Accept-Encoding", "deflate");
+        assertTrue(other.body().startsWith("{"), "the document is never compressed for one request");
+    }
+
+    @Test
     void documentIsComplete() {
         assertEquals("3.0.3", document.at("openapi").text());
         Set<String> defined = document.at("components", "schemas").members().keySet();

@@ -1,6 +1,6 @@
 package org.trestle.admin.web.api;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.trestle.admin.web.body.JsonResponses;
@@ -9,6 +9,7 @@ import org.trestle.admin.web.body.LazyCachedResponseBody;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.net.http.ConstantResponse;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -17,11 +18,12 @@ import org.trestle.runtime.console.ConsoleCommand;
 
 /** Serves {@code /api/openapi.json}. It needs no authentication because it is identical on all nodes of a release. */
 public final class OpenApiRoute implements JsonRoute {
-    private final LazyCachedResponseBody<String> document;
+    private final LazyCachedResponseBody<ConstantResponse> document;
 
     /** @param otherPaths writes the descriptions of the paths that are not console commands */
     public OpenApiRoute(List<ConsoleCommand<?>> commands, Json.Members otherPaths) {
-        this.document = new LazyCachedResponseBody<>(() -> OpenApiWriter.of(commands, otherPaths));
+        this.document = new LazyCachedResponseBody<>(() -> new ConstantResponse(
+                "application/json", OpenApiWriter.of(commands, otherPaths).getBytes(StandardCharsets.UTF_8)));
     }
 
     @Override
@@ -37,7 +39,7 @@ public final class OpenApiRoute implements JsonRoute {
     @Override
     public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         return request.method().equals("GET") || request.method().equals("HEAD")
-                ? document.get().thenApply(json -> JsonResponses.of(HttpResponseStatus.OK, json))
+                ? document.get().thenApply(json -> json.answer(request))
                 : HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
     }
 }

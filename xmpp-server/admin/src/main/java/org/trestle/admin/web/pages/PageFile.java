@@ -1,18 +1,9 @@
 package org.trestle.admin.web.pages;
 
-import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.zip.GZIPOutputStream;
-import org.jspecify.annotations.Nullable;
-import org.trestle.base.crypto.Digests;
+import org.trestle.net.http.ConstantResponse;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRouteResponse;
 
@@ -31,13 +22,7 @@ final class PageFile {
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
             + CONNECT + "; media-src 'self' blob:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    private static final Pattern NO_GZIP = Pattern.compile("\\bgzip\\s*;\\s*q=0(\\.0*)?\\s*(,|$)");
-    private static final int ETAG_BYTES = 12;
-
-    private final String type;
-    private final byte[] plain;
-    private final byte[] compressed;
-    private final String tag;
+    private final ConstantResponse document;
 
     /** @throws IllegalArgumentException if the file extension has no known media type */
     PageFile(String name, byte[] content) {
@@ -45,20 +30,12 @@ final class PageFile {
         if (known == null) {
             throw new IllegalArgumentException("unknown media type for the file " + name);
         }
-        this.type = known;
-        this.plain = content;
-        this.compressed = gzip(content);
-        // The ETag is weak (RFC 9110 8.8.1) because it covers both the plain and the compressed representation.
-        this.tag =
-                "W/\"" + HexFormat.of().formatHex(Arrays.copyOf(Digests.sha256().digest(content), ETAG_BYTES)) + "\"";
+        this.document = new ConstantResponse(known, content);
     }
 
     HttpRouteResponse answer(HttpRequest request) {
-        String known = request.header(HttpHeaderNames.IF_NONE_MATCH);
-        if (known != null && (known.trim().equals("*") || known.contains(tag.substring(2)))) {
-            return withCacheHeaders(HttpRouteResponse.empty(HttpResponseStatus.NOT_MODIFIED));
-        }
-        return fullResponse(request, POLICY);
+        HttpRouteResponse answer = document.answer(request);
+        return answer.status().equals(HttpResponseStatus.NOT_MODIFIED) ? answer : withPolicy(answer, POLICY);
     }
 
     /**
@@ -68,8 +45,8 @@ final class PageFile {
      * @param others additional {@code connect-src} sources, such as {@code wss://xmpp2.example.com:8443}
      */
     HttpRouteResponse answer(HttpRequest request, List<String> others) {
-        return fullResponse(
-                request,
+        return withPolicy(
+                document.fullResponse(request),
                 POLICY.replace(
                         CONNECT,
                         CONNECT
@@ -78,36 +55,9 @@ final class PageFile {
                                         others.stream().map(each -> " " + each).toList())));
     }
 
-    private HttpRouteResponse fullResponse(HttpRequest request, String policy) {
-        boolean packed = acceptsGzip(request.header(HttpHeaderNames.ACCEPT_ENCODING));
-        HttpRouteResponse answer = withCacheHeaders(
-                        HttpRouteResponse.of(HttpResponseStatus.OK, type, packed ? compressed : plain))
-                .with("content-security-policy", policy)
+    private static HttpRouteResponse withPolicy(HttpRouteResponse answer, String policy) {
+        return answer.with("content-security-policy", policy)
                 .with("referrer-policy", "no-referrer")
                 .with("cross-origin-opener-policy", "same-origin");
-        return packed ? answer.with(HttpHeaderNames.CONTENT_ENCODING, "gzip") : answer;
-    }
-
-    /** Makes browsers revalidate on every use, so that they never mix old and new files after an upgrade. */
-    private HttpRouteResponse withCacheHeaders(HttpRouteResponse answer) {
-        return answer.with(HttpHeaderNames.ETAG, tag)
-                .with(HttpHeaderNames.CACHE_CONTROL, "no-cache")
-                .with(HttpHeaderNames.VARY, "accept-encoding");
-    }
-
-    private static boolean acceptsGzip(@Nullable String accepted) {
-        return accepted != null
-                && accepted.contains("gzip")
-                && !NO_GZIP.matcher(accepted).find();
-    }
-
-    private static byte[] gzip(byte[] content) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (GZIPOutputStream packed = new GZIPOutputStream(bytes)) {
-            packed.write(content);
-        } catch (IOException inMemory) {
-            throw new UncheckedIOException(inMemory);
-        }
-        return bytes.toByteArray();
     }
 }
