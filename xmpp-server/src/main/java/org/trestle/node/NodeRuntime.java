@@ -27,6 +27,7 @@ import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.feature.upload.UploadService;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.PlacingLoopGroup;
 import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
@@ -99,6 +100,7 @@ final class NodeRuntime {
         metrics.config().meterFilter(new MetricDescriptions(Capabilities.metrics()));
         started.add("metrics", metrics::close);
         Logs.meter(metrics);
+        ((PlacingLoopGroup) loops).meter(metrics);
         started.add("uncaught exceptions", new UncaughtExceptions(new BackgroundTaskHealth("threads", metrics)));
         // A timer task that throws raises an alarm. A periodic task is not scheduled again after an exception, so the
         // alarm stays until the node is restarted.

@@ -6,14 +6,17 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.SingleThreadIoEventLoop;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.trestle.base.loop.FairScheduler;
 import org.trestle.base.loop.MonitoredLoop;
 
 /** An epoll or NIO event loop that publishes when it waits for input. */
-final class MonitoredIoLoop extends SingleThreadIoEventLoop implements MonitoredLoop {
+final class MonitoredIoLoop extends SingleThreadIoEventLoop implements MonitoredLoop, FairScheduler.Host {
     private static final long WORKING = Long.MIN_VALUE;
     private static final long NO_TIMER = -1;
 
     private final IoHandlerContext context = new WaitObserver();
+    private final FairScheduler scheduler = new FairScheduler(this, System::nanoTime);
 
     /** The deadline of the next timer while the loop waits, and {@link #WORKING} otherwise. */
     private volatile long idleUntilNanos = WORKING;
@@ -33,6 +36,7 @@ final class MonitoredIoLoop extends SingleThreadIoEventLoop implements Monitored
 
     @Override
     protected int runIo() {
+        scheduler.beginRound();
         try {
             return ioHandler().run(context);
         } finally {
@@ -44,6 +48,17 @@ final class MonitoredIoLoop extends SingleThreadIoEventLoop implements Monitored
     public boolean isIdle() {
         // The queue is read first. In the other order, the loop could take a task between the two reads.
         return pendingTasks() == 0 && ticker().nanoTime() < idleUntilNanos;
+    }
+
+    @Override
+    public FairScheduler scheduler() {
+        return scheduler;
+    }
+
+    /** Netty collects the due timers once after each poll, whereas it runs queued tasks for up to a second without a poll. */
+    @Override
+    public void executeAfterPoll(Runnable task) {
+        schedule(task, 0, TimeUnit.NANOSECONDS);
     }
 
     @Override

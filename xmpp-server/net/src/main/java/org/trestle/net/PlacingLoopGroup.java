@@ -1,5 +1,7 @@
 package org.trestle.net;
 
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.IoEventLoop;
@@ -7,6 +9,7 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -30,6 +33,19 @@ public final class PlacingLoopGroup extends MultiThreadIoEventLoopGroup {
     /** Returns the placement, for streams that have no channel of their own. */
     public ConnectionPlacement placement() {
         return placement;
+    }
+
+    /** Publishes the number of turns that the loops' schedulers have given. */
+    public void meter(MeterRegistry registry) {
+        FunctionCounter.builder("loop.turns", this, PlacingLoopGroup::turns).register(registry);
+    }
+
+    private double turns() {
+        long turns = 0;
+        for (EventExecutor loop : this) {
+            turns += ((MonitoredIoLoop) loop).scheduler().turns();
+        }
+        return (double) turns;
     }
 
     @Override

@@ -136,6 +136,11 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     }
 
     @Override
+    public final Principal payer(ConnectionPeer peer) {
+        return context.priorities().principal(address(), priority, peer.network());
+    }
+
+    @Override
     public final Principal principal() {
         Principal known = principal;
         if (known == null) {
@@ -469,7 +474,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
 
     /** Returns whether this node is slowing the peer down, so that the peer's answers wait behind its unread stanzas. */
     public final boolean isInputDelayed() {
-        return pending.isDelayingInput() || stream.inputState() != InputState.CURRENT;
+        return pending.isDelayingInput() || stream.inputState() != InputState.CURRENT || stream.awaitsTurn();
     }
 
     /** Returns whether the peer has left, and only this node has the stanzas that it sent last. Thread-safe. */

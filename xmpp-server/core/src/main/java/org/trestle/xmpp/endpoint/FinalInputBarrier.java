@@ -130,7 +130,9 @@ public final class FinalInputBarrier {
                 : Stream.ofNullable(endpoints.get(key));
         return candidates
                 .filter(each -> each.hasFinalInput()
-                        || (each.isHalfClosed() && each.stream().inputState() != InputState.CURRENT))
+                        || (each.isHalfClosed()
+                                && (each.stream().inputState() != InputState.CURRENT
+                                        || each.stream().awaitsTurn())))
                 .map(Endpoint::id);
     }
 }

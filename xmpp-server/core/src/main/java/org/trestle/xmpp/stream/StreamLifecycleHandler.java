@@ -164,6 +164,11 @@ public final class StreamLifecycleHandler implements XmppStream {
         tasks.later(task);
     }
 
+    /** Runs a task on the event loop, and at once if the caller is on it. */
+    public void run(Runnable task) {
+        tasks.run(task);
+    }
+
     /** Logs an internal error and closes the stream. */
     public void failed(Throwable cause) {
         counters.count(Event.INTERNAL_ERROR);
@@ -309,6 +314,7 @@ public final class StreamLifecycleHandler implements XmppStream {
         }
         listener = sessionListener;
         transport.established(new ListenerInputPolicy(sessionListener), sessionListener.priority());
+        transport.share().chargeTo(() -> sessionListener.payer(transport.peer()));
         phase = StreamPhase.OPEN;
         tasks.cancelDeadline();
         answer.run();
@@ -447,6 +453,11 @@ public final class StreamLifecycleHandler implements XmppStream {
     @Override
     public InputState inputState() {
         return transport.inputState();
+    }
+
+    @Override
+    public boolean awaitsTurn() {
+        return transport.share().isWaiting();
     }
 
     @Override

@@ -2,7 +2,9 @@ package org.trestle.xmpp.stream;
 
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
@@ -56,6 +58,11 @@ public interface StreamListener {
     /** Returns the stream management state, or null if this stream does not support stream management. */
     default @Nullable StreamManagementCallbacks management() {
         return null;
+    }
+
+    /** Returns the principal to which the event loop's time for this stream is charged. */
+    default Principal payer(ConnectionPeer peer) {
+        return Principal.anonymous("", peer.network());
     }
 
     /** Returns the peer's priority, which determines how much of the node's buffer memory its connection may use. */

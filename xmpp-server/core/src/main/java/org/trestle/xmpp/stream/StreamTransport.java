@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
@@ -19,6 +20,9 @@ import org.trestle.protocol.xml.Token;
 public interface StreamTransport {
 
     EventLoop loop();
+
+    /** Returns the share of the loop's time to which the input is charged. */
+    WorkShare share();
 
     /** Returns the peer, as reported by a trusted proxy if there is one. */
     ConnectionPeer peer();

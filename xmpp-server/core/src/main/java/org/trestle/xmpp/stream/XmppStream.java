@@ -99,6 +99,11 @@ public interface XmppStream {
         return InputState.CURRENT;
     }
 
+    /** Returns whether input waits for its turn on the event loop. Thread-safe. */
+    default boolean awaitsTurn() {
+        return false;
+    }
+
     /** Whether any input, including whitespace (RFC 6120 4.6.1), has arrived since the previous call. */
     boolean receivedSinceLastCheck();
 

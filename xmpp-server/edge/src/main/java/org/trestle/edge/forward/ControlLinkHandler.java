@@ -20,11 +20,13 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.Principal;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlCodec;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgeStatusReport;
+import org.trestle.net.buffer.FairReader;
 
 /** The edge's end of a control link. It authenticates the node, and then passes its messages to {@link NodeTunnels}. */
 final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessage> {
@@ -119,6 +121,7 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
             return;
         }
         authenticated.run();
+        FairReader.shareOf(channel).chargeTo(() -> Principal.SERVER);
         codec.allow(ControlCodec.MAX_NODE_FRAME_BYTES);
         channel.writeAndFlush(new ControlMessage.Welcome(edge.profile().get()));
     }

@@ -29,6 +29,7 @@ import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ReopenableServerSocket;
+import org.trestle.net.buffer.FairReader;
 
 /**
  * Opens the ports of an edge: the tunnel port for the cluster's nodes, and the public ports for clients. The public
@@ -158,6 +159,7 @@ public final class Forwarder {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
+                        FairReader.install(channel);
                         accept.accept(channel);
                     }
                 });

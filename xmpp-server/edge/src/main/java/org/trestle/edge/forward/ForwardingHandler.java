@@ -19,6 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.WriteFailures;
+import org.trestle.net.buffer.FairReader;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
  * Copies the input of one socket (the source) to another (the target). Each forwarded client has two instances, one per
@@ -72,7 +74,11 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
      * Starts forwarding in both directions between a client's socket and a node's socket, which must use the same event
      * loop. {@code received} holds the bytes already read from the client, which are sent first.
      */
-    static void connect(SocketChannel client, SocketChannel node, ByteBuf received, QueuedDataBudget budget) {
+    static void connect(
+            SocketChannel client, SocketChannel node, ConnectionPeer payer, ByteBuf received, QueuedDataBudget budget) {
+        // The edge cannot see who has logged in, so the client's network pays for both directions.
+        FairReader.chargeAsAnonymous(client, payer);
+        FairReader.chargeAsAnonymous(node, payer);
         WriteFailures.keepReading(client);
         AtomicInteger openDirections = new AtomicInteger(2);
         new ForwardingHandler(node, client, budget, false, openDirections).install();

@@ -12,6 +12,8 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.Dialer;
+import org.trestle.net.buffer.FairReader;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
  * Opens server-to-server connections on behalf of the cluster's nodes. Once the edge has connected to the remote XMPP
@@ -88,7 +90,9 @@ final class OutboundTunnels {
         waiting.expiry().cancel(false);
         if (waiting.server().isActive()) {
             waiting.node().track(waiting.server(), data);
-            ForwardingHandler.connect(waiting.server(), data, Unpooled.EMPTY_BUFFER, budget);
+            FairReader.install(waiting.server());
+            ForwardingHandler.connect(
+                    waiting.server(), data, ConnectionPeer.of(waiting.server()), Unpooled.EMPTY_BUFFER, budget);
         } else {
             data.close();
         }

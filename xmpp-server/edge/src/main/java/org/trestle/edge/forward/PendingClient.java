@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.edge.forward.ConnectionEventLogger.Outcome;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.buffer.FairReader;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 
@@ -143,6 +144,7 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
         }
         proxyHeaderDue = false;
         client = identified.peer().client();
+        FairReader.shareOf(channel).chargeTo(identified.peer()::unauthenticated);
         slot.ticket.release();
         ListenerConnectionLimiter.Ticket ticket = edge.admission().admit(identified.peer(), channel::close);
         if (ticket == null) {
@@ -214,7 +216,7 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
         node.track(channel, data);
         ByteBuf first = received.retain();
         channel.pipeline().remove(this);
-        ForwardingHandler.connect(channel, data, first, edge.budget());
+        ForwardingHandler.connect(channel, data, ConnectionPeer.direct(client), first, edge.budget());
     }
 
     private void passToRelay() {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.buffer.FairReader;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.ClientHello;
 
@@ -58,6 +59,8 @@ final class TunnelConnectionClassifier extends ByteToMessageDecoder {
             slot.release();
         };
         channel.closeFuture().addListener(release);
+        // A node opens a connection for every client, so it must not wait among the new clients.
+        FairReader.chargeAsAnonymous(channel, ConnectionPeer.direct(peer));
         channel.pipeline().addLast(new TunnelConnectionClassifier(channel, peer.getAddress(), edge, () -> {
             channel.closeFuture().removeListener(release);
             timeout.cancel(false);

@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.base.budget.LatencyHistogram;
 import org.trestle.base.budget.LimitedResource;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
@@ -330,7 +332,9 @@ public final class ConcurrentHandshakeLimiter {
     private void admitWaiting() {
         for (LoginHandshakePermit next = takeNext(); next != null; next = takeNext()) {
             LoginHandshakePermit handshake = next;
-            onLoop(handshake, () -> start(handshake));
+            // The connection's own share is not at hand, but this one has the same payer.
+            WorkShare share = new WorkShare(() -> handshake.loop, () -> Principal.unauthenticated(handshake.address));
+            onLoop(handshake, () -> share.run(() -> start(handshake)));
         }
     }
 

@@ -23,7 +23,7 @@ import org.trestle.turn.net.DecoderBuffer;
  * Counts the input and output buffers of one connection against the node's memory limits ({@link ConnectionResourceBudgets}). It
  * resets the connection if the connection is evicted to free memory, or if the peer leaves too much output unread.
  *
- * <p>It is the first handler of the pipeline, so it also counts output that the TLS handler generates itself, such as
+ * <p>Only the {@link FairReader} precedes it in the pipeline, so it also counts output that the TLS handler generates itself, such as
  * key updates. Confined to the connection's event loop.
  */
 public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
@@ -91,6 +91,7 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
             guard = new ConnectionBufferLimiter(channel, budgets);
             guard.readSize.install(channel.config());
             channel.pipeline().addFirst(guard);
+            FairReader.install(channel);
         }
         return guard;
     }

@@ -55,7 +55,8 @@ final class HangUpBackpressure {
             onHangUp.run();
         }
         if (hasHungUp) {
-            stopPolling();
+            makeEdgeTriggered(socket);
+            changeFlag(CLEAR_FLAG, socket, Native.EPOLLIN);
         }
         return hasHungUp;
     }
@@ -64,11 +65,13 @@ final class HangUpBackpressure {
      * The kernel reports a reset without pause unless the socket is edge-triggered. That mode misses no input: netty reads a
      * closed socket until a read is skipped, and the end of the pause requests the event again.
      */
-    private void stopPolling() {
-        try {
-            SET_FLAG.invoke(socket, Native.EPOLLET);
-            CLEAR_FLAG.invoke(socket, Native.EPOLLIN);
+    static void makeEdgeTriggered(EpollSocketChannel socket) {
+        changeFlag(SET_FLAG, socket, Native.EPOLLET);
+    }
 
+    private static void changeFlag(Method change, EpollSocketChannel socket, int flag) {
+        try {
+            change.invoke(socket, flag);
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException("a closed connection could not be paused", failure);
         }

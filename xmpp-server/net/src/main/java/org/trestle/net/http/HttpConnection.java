@@ -24,9 +24,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.buffer.EvictingMemoryBudget;
+import org.trestle.net.buffer.FairReader;
 
 /**
  * Serves the requests of one connection in order (RFC 9112 9.3.2). The next request is not read until the socket has
@@ -43,6 +46,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private static final Duration LINGER = Duration.ofSeconds(1);
 
+    /** A timeout is postponed by this much while the connection waits for a turn, because the client is not the cause. */
+    private static final Duration TIMEOUT_EXTENSION = Duration.ofSeconds(1);
+
     private final HttpServer server;
     private final HttpPeer peer;
     private final Deque<PartialHttpRequest> waiting = new ArrayDeque<>();
@@ -56,6 +62,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private @Nullable StreamedRequest streamed;
 
     private final ConnectionBufferLimiter guard;
+    private final WorkShare share;
     private final PipelinedRequestThrottle gate = new PipelinedRequestThrottle(this::wantsInput);
 
     /**
@@ -79,10 +86,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      */
     private long largestUndecoded;
 
-    HttpConnection(HttpServer server, HttpPeer peer, ConnectionBufferLimiter guard) {
+    HttpConnection(HttpServer server, HttpPeer peer, ConnectionBufferLimiter guard, WorkShare share) {
         this.server = server;
         this.peer = peer;
         this.guard = guard;
+        this.share = share;
         this.slot = guard.budgets().httpConnections().open(guard::abort);
     }
 
@@ -153,6 +161,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private Runnable reserve(ChannelHandlerContext context, PartialHttpRequest request) {
         return () -> onLoop(context, () -> {
             request.ofOperator();
+            share.chargeTo(() -> Principal.SERVER);
             peer.ticket().authenticated();
             priority(context, Priority.RESERVED);
         });
@@ -296,6 +305,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         server.counters().count(HttpMetricEvent.REQUEST);
         peer.ticket().authenticated();
         priority(context, Priority.ACCOUNT);
+        FairReader.chargeAsAnonymous(context.channel(), request.peer());
         onTransferProgress(context);
     }
 
@@ -332,10 +342,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (inSession) {
             peer.ticket().authenticated();
             priority(context, Priority.ANONYMOUS);
+            FairReader.chargeAsAnonymous(context.channel(), first.peer());
+        } else {
+            share.chargeTo(first.peer()::unauthenticated);
         }
         server.counters().count(HttpMetricEvent.REQUEST);
         server.answer(first, inSession, reserve(context, first))
-                .whenComplete((answer, failed) -> onLoop(context, () -> answered(context, first, answer, failed)));
+                .whenComplete((answer, failed) ->
+                        onLoop(context, () -> share.charge(() -> answered(context, first, answer, failed))));
     }
 
     private void answered(
@@ -380,16 +394,23 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             releaseRequests();
             return;
         }
-        // Handle the next pipelined request in a new event loop task, so that other connections are served in between.
+        // A new task keeps pipelined requests from nesting on the stack.
         written.addListener(done -> context.executor().execute(() -> {
-            writing = false;
             peer.endRequest(to.peer());
-            if (done.isSuccess()) {
-                next(context);
-            } else {
+            if (!done.isSuccess()) {
+                writing = false;
                 context.close();
+            } else if (waiting.isEmpty() && gate.queuedBytes() == 0) {
+                finishResponse(context);
+            } else {
+                share.run(() -> finishResponse(context)); // A pipelined request may have to wait for a turn.
             }
         }));
+    }
+
+    private void finishResponse(ChannelHandlerContext context) {
+        writing = false;
+        next(context);
     }
 
     /**
@@ -476,6 +497,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         PartialHttpRequest current = incoming;
         if (closing == null && streamed != null && !streamed.wantsInput()) {
             onTransferProgress(context); // The server, not the client, is delaying the upload, so restart the timeout.
+        } else if (closing == null && share.isWaiting()) {
+            setTimeout(context, TIMEOUT_EXTENSION);
         } else if (writing) {
             server.counters().count(HttpMetricEvent.TIMED_OUT);
             guard.abort();

@@ -20,12 +20,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
-import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
+import org.trestle.net.buffer.FairReader;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.SharedPortProtocol;
 
@@ -158,7 +158,8 @@ public final class HttpServer implements SharedPortProtocol {
                 caller.encrypted() || peer.path() == ConnectionPeer.Path.TLS_BALANCER,
                 settings.proxies(),
                 ticket);
-        HttpConnection connection = new HttpConnection(this, visitor, ConnectionBufferLimiter.of(channel));
+        HttpConnection connection =
+                new HttpConnection(this, visitor, ConnectionBufferLimiter.of(channel), FairReader.shareOf(channel));
         channel.pipeline()
                 .addLast(
                         connection.gate(),
@@ -210,8 +211,7 @@ public final class HttpServer implements SharedPortProtocol {
             HttpRoute route = incoming.route();
             if (inSession
                     || requestCosts.tryCharge(
-                            Principal.unauthenticated(request.peer().network()),
-                            route.policy().cost())) {
+                            request.peer().unauthenticated(), route.policy().cost())) {
                 answer = route.answer(request);
             } else {
                 counters.count(HttpMetricEvent.REFUSED);

@@ -9,6 +9,7 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.buffer.FairReader;
 
 /**
  * Writes the pieces of a {@link BodySource}, each after the socket has accepted the previous one. Confined to the
@@ -55,9 +56,13 @@ final class StreamedResponse {
                 send(LastHttpContent.EMPTY_LAST_CONTENT);
             } else {
                 onProgress.run();
-                source.next().whenCompleteAsync(this::sendPiece, context.executor());
+                source.next().whenCompleteAsync(this::sendPiece, this::executeInTurn);
             }
         });
+    }
+
+    private void executeInTurn(Runnable task) {
+        context.executor().execute(() -> FairReader.shareOf(context.channel()).run(task));
     }
 
     private void sendPiece(byte @Nullable [] piece, @Nullable Throwable failure) {

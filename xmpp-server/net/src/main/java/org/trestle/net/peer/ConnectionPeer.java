@@ -8,6 +8,7 @@ import java.net.SocketAddress;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.base.budget.Principal;
 
 /**
  * The client of a connection or of an HTTP request, and the path by which it arrived. Access checks must use
@@ -114,6 +115,11 @@ public record ConnectionPeer(
     /** Returns the network to which the client's work is charged; see {@link IpRateLimitKey}. */
     public String network() {
         return IpRateLimitKey.of(client.getAddress(), edge);
+    }
+
+    /** Returns the principal to which the client's work is charged before it logs in. */
+    public Principal unauthenticated() {
+        return Principal.unauthenticated(network());
     }
 
     /** Returns the client's address without its port. */

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.TlsRefusal;
 import org.trestle.net.admission.LoginHandshakePermit;
+import org.trestle.net.buffer.FairReader;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.PortCounters.End;
 
@@ -29,6 +30,7 @@ final class PendingConnection {
         this.portState = portState;
         this.ticket = ticket;
         this.peer = peer;
+        FairReader.shareOf(channel).chargeTo(peer::unauthenticated);
         this.awaitsHeader = peer.path() == ConnectionPeer.Path.DIRECT;
         this.deadline = channel.eventLoop()
                 .schedule(this::timedOut, portState.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
@@ -86,6 +88,7 @@ final class PendingConnection {
         }
         ticket = now;
         peer = client;
+        FairReader.shareOf(channel).chargeTo(client::unauthenticated);
         return true;
     }
 

@@ -6,16 +6,19 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.TlsRefusal;
 import org.trestle.net.WriteFailures;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
+import org.trestle.net.buffer.FairReader;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Token;
@@ -42,6 +45,7 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     private final ListenerConnectionLimiter.Ticket ticket;
     private @Nullable ChannelHandlerContext context;
     private @Nullable ConnectionBufferLimiter guard;
+    private @Nullable WorkShare share;
 
     /** @param framed whether each element is sent in a WebSocket frame of its own */
     protected ChannelStreamTransport(
@@ -78,6 +82,8 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     /** Attaches the transport to its channel. {@code inputBytes} measures the memory that holds unparsed input. */
     protected final void attach(ChannelHandlerContext context, LongSupplier inputBytes) {
         this.context = context;
+        share = FairReader.shareOf(context.channel());
+        share.chargeTo(() -> peer().unauthenticated());
         guard = ConnectionBufferLimiter.install(context.channel(), limits.buffers());
         guard.measure(inputBytes);
         guard.keepBackpressureAfterHangUp(() -> stream().later(this::hungUp));
@@ -95,6 +101,26 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
                 limitReadSize();
             }
             return token;
+        }
+
+        @Override
+        public boolean hasInput() {
+            return hasUnparsedInput();
+        }
+
+        @Override
+        public boolean isEndDeferred() {
+            return FairReader.isEndDeferred(context().channel());
+        }
+
+        @Override
+        public WorkShare share() {
+            return ChannelStreamTransport.this.share();
+        }
+
+        @Override
+        public void runNow(Runnable task) {
+            stream().run(task);
         }
 
         @Override
@@ -149,10 +175,12 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
         if (guard != null) {
             guard.release();
         }
+        input.parseDeferredInput();
         input.disconnected(stream().connectionEnded(hasUnparsedInput()), this::disconnect);
     }
 
     private void hungUp() {
+        input.parseDeferredInput();
         if (stream().connectionEnded(true)) {
             stream().writableAgain();
             input.hungUp();
@@ -208,6 +236,11 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
         } else {
             stream().failed(cause);
         }
+    }
+
+    @Override
+    public final WorkShare share() {
+        return Objects.requireNonNull(share);
     }
 
     @Override

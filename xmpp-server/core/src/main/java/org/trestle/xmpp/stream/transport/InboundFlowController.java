@@ -8,6 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.log.LogRateLimiter;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.buffer.EvictingMemoryBudget;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.xml.Token;
@@ -20,13 +21,15 @@ import org.trestle.xmpp.stream.InputState;
  * <p>Backpressure stops the handling at once, but an open stream reads ahead into an {@link InputBacklog} while that has room. A
  * program that exits would otherwise take the rest of its batch with it, and a client's acknowledgements would wait behind its
  * stanzas. The end of the connection queues behind the input, so closing neither loses stanzas nor evades the backpressure.
+ *
+ * <p>Both parsing and handling stop when the connection has used its slice of the loop's time, and continue in its next turn.
  */
 public final class InboundFlowController {
     private static final Logger LOG = LoggerFactory.getLogger(InboundFlowController.class);
     private static final LogRateLimiter EVICTION_LINES = new LogRateLimiter(1);
 
-    /** After this much of a backlog, the event loop's other work gets a turn. */
-    private static final int BYTES_PER_TURN = 256 * 1024;
+    /** With less room than this, the reads become small. */
+    private static final int MIN_ROOM_BYTES = 256 * 1024;
 
     /** A shorter backlog causes little output, so it does not wait for the peer to acknowledge. */
     private static final int LONG_BACKLOG_BYTES = 16 * 1024;
@@ -36,6 +39,21 @@ public final class InboundFlowController {
         /** Returns the next token, or null if none is available. */
         @Nullable
         Token next();
+
+        /** Returns false if {@link #next} is known to have no token. */
+        default boolean hasInput() {
+            return true;
+        }
+
+        /** Returns whether the peer has ended the connection behind input that waits in the socket for a turn. Thread-safe. */
+        default boolean isEndDeferred() {
+            return false;
+        }
+
+        /** Like {@link #execute}, but runs the task at once. Called on the event loop. */
+        void runNow(Runnable task);
+
+        WorkShare share();
 
         void handle(Token token);
 
@@ -84,6 +102,7 @@ public final class InboundFlowController {
     private boolean reading = true;
     private boolean draining;
     private boolean drainQueued;
+    private boolean awaitsTurn;
     private boolean disconnected;
 
     /** Whether the peer has ended the connection. Unless it is {@link #disconnected}, the socket has more input. */
@@ -112,11 +131,11 @@ public final class InboundFlowController {
         listener = other;
     }
 
-    /** Whether any input has arrived since the previous call. */
+    /** Whether any input has arrived since the previous call, or waits for a turn. */
     public boolean receivedSinceLastCheck() {
         boolean was = receivedSinceLastCheck;
         receivedSinceLastCheck = false;
-        return was;
+        return was || connection.share().isWaiting();
     }
 
     /** Called when the negotiation has ended. */
@@ -127,7 +146,10 @@ public final class InboundFlowController {
 
     /** Thread-safe. */
     public InputState state() {
-        return state;
+        InputState known = state;
+        return (known == InputState.CURRENT || known == InputState.READ_AHEAD) && connection.isEndDeferred()
+                ? InputState.DISCONNECTED
+                : known;
     }
 
     /** Stops handling input ({@code on} is false) or continues it, as backpressure. */
@@ -203,7 +225,7 @@ public final class InboundFlowController {
         draining = true;
         hasUnparsed = true;
         try {
-            advance();
+            connection.share().charge(this::advance);
         } finally {
             draining = false;
         }
@@ -233,23 +255,46 @@ public final class InboundFlowController {
     }
 
     private void advance() {
-        long handledBytes = 0;
         while (mode == Mode.ALL || (mode == Mode.USUAL && suspensions == 0 && passesObstacle())) {
-            boolean mayHandle = mode == Mode.ALL || mayHandle();
-            if (mayHandle && handledBytes < BYTES_PER_TURN) {
+            if (mode == Mode.USUAL && mustAwaitTurn()) {
+                return;
+            }
+            if (mode == Mode.ALL || mayHandle()) {
                 Token token = backlog == null || backlog.isEmpty() ? parse() : backlog.poll();
                 if (token == null) {
                     return;
                 }
                 backlogFull = false;
-                handledBytes += backlog == null ? 0 : InputBacklog.sizeOf(token);
                 connection.handle(token);
             } else if (!readAhead()) {
-                if (mayHandle) {
-                    drainLater();
-                }
                 return;
             }
+        }
+    }
+
+    private boolean mustAwaitTurn() {
+        boolean hasWork = (backlog != null && !backlog.isEmpty()) || connection.hasInput();
+        if (hasWork && !awaitsTurn && !connection.share().mayWork()) {
+            awaitsTurn = true;
+            connection.share().awaitTurn(() -> {
+                awaitsTurn = false;
+                connection.runNow(this::drain);
+            });
+        }
+        return awaitsTurn;
+    }
+
+    /**
+     * Parses the input that waits for a turn, so that the {@link #state} shows whether it ends with the closing tag. That input
+     * is short, because the socket is not read meanwhile.
+     */
+    public void parseDeferredInput() {
+        if (awaitsTurn && !draining && mode == Mode.USUAL && suspensions == 0) {
+            boolean advanced = true;
+            while (advanced) {
+                advanced = readAhead();
+            }
+            recordWaitingInput();
         }
     }
 
@@ -336,7 +381,7 @@ public final class InboundFlowController {
 
     /** Returns whether a read of the usual size might not fit into the backlog or the budget. */
     public boolean isShortOfRoom() {
-        return (backlog == null ? budget.limit() / 4 * 3 - budget.used() : backlog.room()) < BYTES_PER_TURN;
+        return (backlog == null ? budget.limit() / 4 * 3 - budget.used() : backlog.room()) < MIN_ROOM_BYTES;
     }
 
     private void evicted() {

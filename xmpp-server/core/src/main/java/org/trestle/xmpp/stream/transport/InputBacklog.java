@@ -36,7 +36,7 @@ final class InputBacklog {
     }
 
     /** Returns about how much heap a token holds, without its attributes. */
-    static int sizeOf(Token token) {
+    private static int sizeOf(Token token) {
         return TOKEN_OVERHEAD_BYTES + (token instanceof Token.Child child ? child.content().length : 0);
     }
 

@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.loop.FairScheduler;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.buffer.EvictingMemoryBudget;
 import org.trestle.net.peer.ConnectionPeer;
@@ -26,6 +30,7 @@ import org.trestle.xmpp.stream.InputState;
 
 final class InboundFlowControllerTest {
     private static final int TOKEN_BYTES = 1000;
+    private static final long NANOS_PER_TOKEN = 10_000;
     private static final Token STANZA = element("message");
     private static final Token ACK = element("a");
 
@@ -42,8 +47,40 @@ final class InboundFlowControllerTest {
     private boolean reading = true;
     private boolean acceptsOutput = true;
     private boolean ended;
+    private boolean endDeferred;
 
-    private final class FakeConnection implements InboundFlowController.Connection, InputPolicy {
+    private final class FakeConnection implements InboundFlowController.Connection, InputPolicy, FairScheduler.Host {
+        private final FairScheduler scheduler = new FairScheduler(this, () -> handled.size() * NANOS_PER_TOKEN);
+        private final WorkShare share = new WorkShare(() -> this, () -> Principal.account("alice"));
+
+        @Override
+        public FairScheduler scheduler() {
+            return scheduler;
+        }
+
+        @Override
+        public void executeAfterPoll(Runnable task) {
+            tasks.add(() -> {
+                scheduler.beginRound();
+                task.run();
+            });
+        }
+
+        @Override
+        public WorkShare share() {
+            return share;
+        }
+
+        @Override
+        public void runNow(Runnable task) {
+            task.run();
+        }
+
+        @Override
+        public boolean isEndDeferred() {
+            return endDeferred;
+        }
+
         @Override
         public @Nullable Token next() {
             return unparsed.poll();
@@ -154,6 +191,41 @@ final class InboundFlowControllerTest {
         assertEquals(2000, handled.size());
         assertTrue(ended);
         assertEquals(0, budget.used());
+    }
+
+    private void receiveMoreThanASlice() {
+        resume();
+        unparsed.addAll(Collections.nCopies(1000, STANZA));
+        input.drain();
+        assertEquals(200, handled.size());
+    }
+
+    @Test
+    void aPeerWhoseInputAwaitsATurnIsNeitherReadNorSilent() {
+        receiveMoreThanASlice();
+        assertFalse(reading);
+        assertTrue(input.receivedSinceLastCheck());
+        assertTrue(input.receivedSinceLastCheck());
+        runTasks();
+        assertEquals(1000, handled.size());
+        assertTrue(reading);
+        assertFalse(input.receivedSinceLastCheck());
+    }
+
+    @Test
+    void inputThatAwaitsATurnIsFinalWhenItsPeerHasLeft() {
+        receiveMoreThanASlice();
+        unparsed.add(new Token.Close());
+        assertEquals(InputState.CURRENT, input.state());
+        endDeferred = true;
+        assertEquals(InputState.DISCONNECTED, input.state());
+        input.parseDeferredInput();
+        assertEquals(InputState.CLOSED, input.state());
+        input.disconnected(true, () -> ended = true);
+        assertFalse(ended);
+        runTasks();
+        assertEquals(1001, handled.size());
+        assertTrue(ended);
     }
 
     @Test

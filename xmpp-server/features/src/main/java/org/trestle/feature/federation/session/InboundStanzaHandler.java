@@ -113,8 +113,12 @@ final class InboundStanzaHandler {
     /** Accepts stanzas from one more domain. */
     void authorize(String domain) {
         // If a rule names a parent of the registrable domain, all domains below that parent share one allowance.
-        domains.put(
-                domain, Principal.remote(domain, services.policy().rule(domain).domain()));
+        Principal server =
+                Principal.remote(domain, services.policy().rule(domain).domain());
+        if (domains.isEmpty()) {
+            connection.chargeTo(server);
+        }
+        domains.put(domain, server);
     }
 
     Set<String> domains() {

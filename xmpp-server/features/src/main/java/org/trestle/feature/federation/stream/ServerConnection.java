@@ -28,11 +28,14 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.TlsRefusal;
 import org.trestle.net.WriteFailures;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.net.buffer.FairReader;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Namespaces;
@@ -85,6 +88,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final ConnectionPeer peer;
     private final ConnectionBufferLimiter guard;
+    private final WorkShare share;
     private final Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
     private final OutputBatcher output = new OutputBatcher(this::context, false);
     private final InboundFlowController input;
@@ -105,6 +109,8 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         this.channel = channel;
         this.peer = peer;
         this.guard = ConnectionBufferLimiter.install(channel, buffers);
+        this.share = FairReader.shareOf(channel);
+        share.chargeTo(peer::unauthenticated);
         this.input = new InboundFlowController(new Input(), buffers.input());
         WriteFailures.keepReading(channel);
         guard.measure(tokenizer::capacity);
@@ -130,6 +136,11 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         input.open(obstacle::get, Priority.ANONYMOUS);
     }
 
+    /** Charges the event loop's time for this connection to an authenticated server. */
+    public void chargeTo(Principal server) {
+        share.chargeTo(() -> server);
+    }
+
     public ConnectionPeer peer() {
         return peer;
     }
@@ -151,6 +162,26 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
                 limitReadSize();
             }
             return token;
+        }
+
+        @Override
+        public boolean hasInput() {
+            return tokenizer.buffered() > 0;
+        }
+
+        @Override
+        public boolean isEndDeferred() {
+            return FairReader.isEndDeferred(channel);
+        }
+
+        @Override
+        public WorkShare share() {
+            return share;
+        }
+
+        @Override
+        public void runNow(Runnable task) {
+            guarded(task);
         }
 
         @Override
@@ -249,9 +280,9 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         return !ended && !outputClosed;
     }
 
-    /** Returns whether any input has arrived since the previous call, or reading is paused. */
+    /** Returns whether any input has arrived since the previous call, or reading is paused or waits for a turn. */
     public boolean receivedSinceLastCheck() {
-        boolean result = received || !pausedBy.isEmpty();
+        boolean result = received || !pausedBy.isEmpty() || share.isWaiting();
         received = false;
         return result;
     }

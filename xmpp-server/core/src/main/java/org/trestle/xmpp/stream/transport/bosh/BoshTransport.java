@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.loop.WorkShare;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
@@ -50,6 +51,8 @@ public final class BoshTransport implements StreamTransport {
     private final BoshWindow window;
     private final BoshBuffers buffers;
     private final BoshOutput output = new BoshOutput();
+
+    private final WorkShare share = new WorkShare(this::loop, () -> peer().unauthenticated());
 
     private volatile EventLoop loop;
     private volatile boolean authenticated;
@@ -141,10 +144,20 @@ public final class BoshTransport implements StreamTransport {
 
         @Override
         public void execute(Runnable task) {
-            stream.later(() -> {
+            stream.later(() -> runNow(task));
+        }
+
+        @Override
+        public void runNow(Runnable task) {
+            stream.run(() -> {
                 task.run();
                 answerHeldRequests();
             });
+        }
+
+        @Override
+        public WorkShare share() {
+            return share;
         }
     }
 
@@ -357,7 +370,7 @@ public final class BoshTransport implements StreamTransport {
 
     /** The last requests of a client that has left are parsed before its session ends. */
     private void onInactive() {
-        if (input.state() == InputState.UNREAD) {
+        if (input.state() == InputState.UNREAD || share.isWaiting()) {
             onWaitExpired();
         } else {
             abort();
@@ -472,6 +485,11 @@ public final class BoshTransport implements StreamTransport {
     }
 
     // The following methods report the transport's state and control its input.
+
+    @Override
+    public WorkShare share() {
+        return share;
+    }
 
     @Override
     public EventLoop loop() {

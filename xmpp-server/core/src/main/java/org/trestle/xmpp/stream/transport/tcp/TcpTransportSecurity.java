@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.net.ExporterSecrets;
+import org.trestle.net.buffer.FairReader;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.TransportSecurity;
@@ -71,7 +72,7 @@ final class TcpTransportSecurity implements TransportSecurity {
         SslHandler handler = start.handler(domain);
         connection.sendXml(PROCEED);
         connection.flush();
-        connection.context().pipeline().addFirst("tls", handler);
+        FairReader.addFirstHandler(connection.context().pipeline(), "tls", handler);
         return true;
     }
 
