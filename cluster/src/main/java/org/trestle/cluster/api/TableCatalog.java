@@ -57,6 +57,7 @@ public final class TableCatalog {
                     Map.entry("callbridge-handover", CONFIGURATION),
                     Map.entry("components", CONFIGURATION),
                     Map.entry("connector-leases", LIVE_STATE),
+                    Map.entry("bridge-calls", LIVE_STATE),
 
                     // Tables of user accounts and their data.
                     Map.entry(".auth", CONFIGURATION),

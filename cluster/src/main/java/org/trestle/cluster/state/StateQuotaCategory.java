@@ -92,7 +92,7 @@ enum StateQuotaCategory {
      */
     static StateQuotaCategory of(String table) {
         return switch (table) {
-            case "rooms", "room-occupants", "room-events" -> ROOMS;
+            case "rooms", "room-occupants", "room-events", "bridge-calls" -> ROOMS;
             case OFFLINE_CLAIMS -> MESSAGES;
             case "pubsub-nodes" -> BELONGINGS;
             case ARCHIVE_SENDERS, "connector-leases" -> SESSIONS;

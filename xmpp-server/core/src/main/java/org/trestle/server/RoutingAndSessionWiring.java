@@ -189,7 +189,7 @@ final class RoutingAndSessionWiring {
                 features::isInfrastructure,
                 features::groupOfGuest);
         memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, priorities, dependencies.registry());
-        handover = new BridgeHandover(cluster, leases, names::hasHandover, timers, dependencies.registry());
+        handover = new BridgeHandover(cluster, leases, endpoints, names::hasHandover, timers, dependencies.registry());
         features.iqResponses(
                 GuestReadmitter.ID_PREFIX,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),

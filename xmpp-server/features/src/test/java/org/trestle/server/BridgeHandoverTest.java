@@ -3,19 +3,14 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.protocol.connector.ConnectorProtocol;
-import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.ProgramState;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -25,24 +20,14 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.handover.AdmissionRequestStore;
-import org.trestle.xmpp.handover.Handover;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
-import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** The calls of a bridge outlive its active instance. That instance is on the first node, and Alice and Bob are on the others. */
-final class BridgeHandoverTest {
-    private static final String BRIDGE = "cb1.trestle.test";
-    private static final String SECRET = "secret-of-cb1";
-    private static final String MUC = "http://jabber.org/protocol/muc";
-    private static final long TIMEOUT_SECONDS = Handover.TIMEOUT.toSeconds() + 1;
+final class BridgeHandoverTest extends BridgeHandoverFixture {
     private static final Element REQUEST =
             Element.parse("<join xmlns='urn:trestle:calls:0' call='call' passcode='2468'/>");
 
-    private final TestCluster cluster = new TestCluster(3).withReplication();
-    private Peer bridge;
-    private int receivedByBridge;
     private Peer alice;
     private Peer bob;
     private String alicesStream;
@@ -58,14 +43,15 @@ final class BridgeHandoverTest {
         bob = cluster.node(2).client("bob", "desk");
         for (Peer each : List.of(alice, bob)) {
             each.send(presence(each, Element.parse("<x xmlns='" + MUC + "'><password>open</password></x>")));
+            cluster.settleAll();
         }
         assertEquals(2, atBridge().size());
         announce(alice, bob);
     }
 
-    @AfterEach
-    void stop() throws Exception {
-        cluster.close();
+    @Override
+    void keepAlive() {
+        List.of(bridge, alice).forEach(Peer::space);
     }
 
     @Test
@@ -104,7 +90,7 @@ final class BridgeHandoverTest {
         assertEquals(List.of("bob unavailable"), sorted(received(alice)));
         assertEquals(List.of("alice unavailable", "bob unavailable"), sorted(received(bob)));
         takeOver("third");
-        assertEquals(List.of("alice available"), sorted(atBridge()));
+        assertEquals(List.of("alice available", "bob unavailable"), sorted(atBridge()));
     }
 
     @Test
@@ -127,9 +113,32 @@ final class BridgeHandoverTest {
     }
 
     @Test
-    void withoutAStandbyTheCallEndsAtOnce() throws Exception {
+    void withoutAStandbyTheCallWaitsForTheNextInstance() throws Exception {
         release();
+        pass(TIMEOUT_SECONDS - 10);
+        activate("restarted");
+        assertEquals(List.of("alice available", "bob available"), sorted(atBridge()));
+        announce(alice, bob);
+        pass(TIMEOUT_SECONDS);
+        assertEquals(List.of(), received(bob));
+    }
+
+    @Test
+    void withoutASuccessorTheCallEndsAtTheTimeout() throws Exception {
+        release();
+        pass(TIMEOUT_SECONDS);
         assertEquals(List.of("alice unavailable", "bob unavailable"), sorted(received(bob)));
+    }
+
+    @Test
+    void duringAnUpgradeEachNodeRepeatsOnlyTheConfirmedJoins() throws Exception {
+        Peer carol = cluster.node(1).client("carol", "desk");
+        carol.send(presence(carol));
+        for (int node = 0; node < 3; node++) {
+            cluster.node(node).maxLevel = Cluster.LEVEL_FENCED_DELIVERY;
+        }
+        takeOver("second");
+        assertEquals(List.of("alice available", "bob available"), sorted(atBridge()));
     }
 
     @ParameterizedTest
@@ -142,7 +151,7 @@ final class BridgeHandoverTest {
         }
         pass(1);
         takeOver("second");
-        assertEquals(List.of("alice available"), sorted(atBridge()));
+        assertEquals(List.of("alice available", "bob unavailable"), sorted(atBridge()));
     }
 
     @Test
@@ -175,7 +184,7 @@ final class BridgeHandoverTest {
         bob.message(Message.Type.GROUPCHAT, "call@" + BRIDGE, "hello");
         pass(8);
         List<Stanza> first = atBridge();
-        assertEquals(List.of("alice available", "server set", "server set"), sorted(first));
+        assertEquals(List.of("alice available", "server set", "server set", "server set"), sorted(first));
         bridge.send(admissionIn(first).result());
         TestCluster.await(leases.report(BRIDGE, "second", ProgramState.WORKING, null));
         pass(1);
@@ -239,11 +248,6 @@ final class BridgeHandoverTest {
         assertEquals(List.of("alice available", "bob available"), sorted(atBridge()));
     }
 
-    private void setHandover(boolean isEnabled) throws Exception {
-        TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", isEnabled));
-        cluster.settle();
-    }
-
     private void admit(Peer guest) throws Exception {
         TestCluster.await(cluster.node(0).accounts.add(guest.jid.bare().toString(), "password", false));
         TestCluster.await(new AdmissionRequestStore(cluster.node(0))
@@ -256,37 +260,6 @@ final class BridgeHandoverTest {
         assertEquals(List.of(REQUEST), request.children());
         assertEquals(Jid.of(TestCluster.DOMAIN), request.from());
         return request;
-    }
-
-    private Peer instance(String name) {
-        Peer peer = new Peer(cluster.loop(), Jid.of(BRIDGE));
-        peer.usesConnector = true;
-        peer.connectorHandshake = new ConnectorHandshake(name, StanzaPosition.START);
-        peer.leaseRequest = new LeaseRequest(name, name, false);
-        return peer;
-    }
-
-    private void addStandby(String name) throws Exception {
-        assertInstanceOf(ComponentHandshakeResult.Standby.class, instance(name).handshake(cluster.node(0), SECRET));
-    }
-
-    private void release() throws Exception {
-        atBridge();
-        bridge.isNonzaHandled(ConnectorProtocol.RELEASE);
-        bridge.closeStream();
-        pass(1);
-    }
-
-    private void activate(String name) throws Exception {
-        bridge = instance(name).attach(cluster.node(0), SECRET);
-        receivedByBridge = 0;
-        pass(1);
-    }
-
-    private void takeOver(String name) throws Exception {
-        addStandby(name);
-        release();
-        activate(name);
     }
 
     /** Sends these participants each other's presence, which must be all that they receive. */
@@ -320,31 +293,5 @@ final class BridgeHandoverTest {
                         + " " + Objects.toString(each.typeText(), "available"))
                 .sorted()
                 .toList();
-    }
-
-    /** Returns the bridge's new stanzas, and confirms them as a connector does. */
-    private List<Stanza> atBridge() throws Exception {
-        List<Stanza> all = received(bridge);
-        receivedByBridge += all.size();
-        bridge.isNonzaHandled(Element.of("received", ConnectorProtocol.NAMESPACE)
-                .attribute("count", String.valueOf(receivedByBridge))
-                .build());
-        return all;
-    }
-
-    private List<Stanza> received(Peer peer) throws Exception {
-        cluster.settleAll();
-        List<Stanza> all = new ArrayList<>();
-        peer.inbox.drainTo(all);
-        return all;
-    }
-
-    private void pass(long seconds) throws Exception {
-        cluster.settleAll();
-        for (int step = 0; step < 2 * seconds; step++) {
-            List.of(bridge, alice).forEach(Peer::space);
-            cluster.timers.advance(Duration.ofMillis(500));
-            cluster.settle();
-        }
     }
 }

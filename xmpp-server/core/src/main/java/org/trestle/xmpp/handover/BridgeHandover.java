@@ -7,40 +7,75 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.handover.CallJoinStore.Participant;
 import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.session.UserSession;
 
 /**
- * Continues the calls of a bridge on its next instance. Each node does this for its own sessions:
+ * Continues the calls of a bridge on its next instance.
  *
  * <ol>
- *   <li>The presence that they have from the former instance {@linkplain #isValid stays valid}, so they get no departures.
- *   <li>The successor gets the admission of each guest, and then each session's presence as a join. Their other stanzas {@linkplain
- *       #delays wait}, because the successor would refuse them.
+ *   <li>While an instance is active, the {@link CallRecorder} keeps a replicated record of each call.
+ *   <li>When it ends, the presence that the sessions have from it {@linkplain #isValid stays valid}, so they get no departures.
+ *   <li>The next instance's {@link Takeover} rebuilds each call from its record. The users' stanzas {@linkplain #admit wait} for that.
  *   <li>The successor's presence replaces that of the former instance. What is left at the timeout is withdrawn.
  * </ol>
  *
  * <p>Thread-safe.
  */
 public final class BridgeHandover implements AutoCloseable {
+    public static final StanzaError NOT_READY = StanzaError.of(
+            StanzaError.Condition.RECIPIENT_UNAVAILABLE,
+            "this call is being handed over to another instance of the bridge; try again shortly");
+
+    private static final Logger LOG = LoggerFactory.getLogger(BridgeHandover.class);
     private static final int MAX_JOINS_IN_FLIGHT = 500;
-    /** How long a connected successor that does not take everybody back can delay the stanzas of all users. */
-    private static final Duration MAX_DELAY = Duration.ofSeconds(5);
+
+    /** What a queue does with a stanza for a component. */
+    public enum Verdict {
+        SEND,
+        WAIT,
+        /** The sender gets {@link #NOT_READY}. */
+        REFUSE,
+        /** The stanza is a presence update, which the repeated join will contain. */
+        DISCARD
+    }
 
     /** What a handover needs from the router. */
     public interface Routing {
         /** Sends a stanza ahead of those that are queued for the bridge. Returns false if it was not sent. It is lost if the connection fails. */
         boolean sendFirst(ComponentConnectionEntry connection, Stanza stanza, @Nullable UserSession sender);
+
+        /** Returns whether the routing filters let a session's stanza pass. Runs on the session's event loop. */
+        boolean isAllowed(Stanza stanza, UserSession sender);
+
+        /** Like {@link #sendFirst}, for an allowed join of the session with this ID, on any node. */
+        void sendJoin(ComponentConnectionEntry connection, Presence join, String session);
+
+        /** Writes a stanza to a connection on this node. It is neither tracked nor filtered as a duplicate. */
+        void write(ComponentConnectionEntry connection, Stanza stanza);
+
+        /** Routes a stanza that the server sends in a call's name. */
+        void route(Stanza stanza);
+
+        /** Delivers an unavailable presence that ends the available one from this instance. */
+        void withdraw(UserSession session, Presence unavailable, String instance);
 
         /** Sends the queued stanzas that are no longer delayed. */
         void advanceQueues();
@@ -53,7 +88,15 @@ public final class BridgeHandover implements AutoCloseable {
     private final GuestReadmitter guests;
     private final CallJoinStore joins;
     private final Timers timers;
-    private final ListenerRegistration subscription;
+    private final Cluster cluster;
+    private final ConnectorLeases leases;
+    private final CallRecordStore records;
+    private final CallRecorder recorder;
+    private final CallRecordCleaner cleaner;
+    private final JoinFetcher fetcher;
+    private final List<ListenerRegistration> subscriptions;
+    /** The takeover by the latest holder of each domain's lease. */
+    private final Map<String, Takeover> takeovers = new ConcurrentHashMap<>();
     /** The running handovers, by the domain and the ID of the former instance. */
     private final Map<List<String>, Calls> running = new ConcurrentHashMap<>();
 
@@ -64,9 +107,12 @@ public final class BridgeHandover implements AutoCloseable {
     public BridgeHandover(
             Cluster cluster,
             ConnectorLeases leases,
+            Endpoints endpoints,
             Predicate<String> hasHandover,
             Timers timers,
             MeterRegistry registry) {
+        this.cluster = cluster;
+        this.leases = leases;
         this.timers = timers;
         instances = new BridgeInstances(cluster, leases, hasHandover);
         guests = new GuestReadmitter(
@@ -75,13 +121,52 @@ public final class BridgeHandover implements AutoCloseable {
                 timers,
                 (connection, request) -> routing().sendFirst(connection, request, null),
                 registry);
-        joins = new CallJoinStore(instances, guests);
-        subscription = leases.onEnded((address, session) -> hold(address, BridgeInstances.idOf(session)));
+        records = new CallRecordStore(cluster, leases, timers, registry);
+        recorder = new CallRecorder(records, instances, timers);
+        cleaner = new CallRecordCleaner(cluster, records, instances, leases, timers, this::isValid);
+        joins = new CallJoinStore(instances, guests, recorder);
+        fetcher = new JoinFetcher(
+                cluster, endpoints, joins, timers, (join, sender) -> routing().isAllowed(join, sender));
+        subscriptions = List.of(
+                leases.onEnded((address, session) -> hold(address, BridgeInstances.idOf(session))),
+                leases.onChanged(this::onLeaseChanged),
+                records.onChanged(call -> {
+                    Takeover takeover = takeovers.get(call.domain());
+                    if (takeover != null) {
+                        takeover.onChanged(call);
+                    }
+                }));
     }
 
     /** Must be called before this node has a session. */
     public void setRouting(Routing routing) {
         this.routing = routing;
+        leases.all().forEach(this::onLeaseChanged);
+        timers.after(CallRecordCleaner.INTERVAL, this::clean);
+    }
+
+    private void clean() {
+        if (!closed) {
+            timers.after(CallRecordCleaner.INTERVAL, this::clean);
+            cleaner.run();
+        }
+    }
+
+    private void onLeaseChanged(String address, Lease lease) {
+        Lease.Holder holder = lease.holder();
+        if (holder == null
+                || routing == null
+                || !ConnectorLeases.isComponent(address)
+                || !instances.isOrdered(address)) {
+            return;
+        }
+        Takeover fresh = new Takeover(
+                new Takeover.Services(cluster, records, instances, guests, fetcher, routing(), timers, this::isValid),
+                address,
+                holder);
+        if (fresh.equals(takeovers.merge(address, fresh, (known, next) -> known.isOf(holder) ? known : next))) {
+            fresh.start();
+        }
     }
 
     private Routing routing() {
@@ -94,6 +179,10 @@ public final class BridgeHandover implements AutoCloseable {
 
     public GuestReadmitter guests() {
         return guests;
+    }
+
+    public CallRecorder recorder() {
+        return recorder;
     }
 
     public CallJoinStore joins() {
@@ -113,22 +202,40 @@ public final class BridgeHandover implements AutoCloseable {
         }
         Calls calls = new Calls(domain, instance);
         if (running.putIfAbsent(List.of(domain, instance), calls) == null) {
+            timers.after(Duration.ZERO, calls::addUnrecorded);
             Handover.start(timers, end, MAX_JOINS_IN_FLIGHT, calls);
         }
         return true;
     }
 
-    /** Returns whether a stanza for a component must stay in its queue. The server's own stanzas do not depend on a join. */
-    public boolean delays(String domain, Stanza stanza) {
-        return !running.isEmpty()
-                && !(stanza.from() instanceof DomainJid)
-                && running.values().stream().anyMatch(each -> each.isDelaying && each.domain.equals(domain));
+    /** Decides about the oldest stanza in a component's queue. The server's own requests do not depend on a join. */
+    public Verdict admit(String domain, Stanza stanza) {
+        Takeover takeover = takeovers.get(domain);
+        Jid from = stanza.from();
+        Jid to = stanza.to();
+        if ((running.isEmpty() && takeover == null)
+                || from == null
+                || to == null
+                || (from instanceof DomainJid && !(stanza instanceof Presence))) {
+            return Verdict.SEND;
+        }
+        if (running.values().stream().anyMatch(each -> each.isDelaying && each.domain.equals(domain))) {
+            return Verdict.WAIT;
+        }
+        Verdict verdict =
+                takeover == null || to.local() == null ? Verdict.SEND : takeover.admit(stanza, from, to.bare());
+        // A connection without a lease gets no joins, so nothing waits for them.
+        return verdict == Verdict.SEND || instances.sender(domain).equals(BridgeInstances.NONE)
+                ? Verdict.SEND
+                : verdict;
     }
 
     @Override
     public void close() {
         closed = true;
-        subscription.close();
+        subscriptions.forEach(ListenerRegistration::close);
+        takeovers.values().forEach(Takeover::stop);
+        records.close();
         guests.close();
     }
 
@@ -146,6 +253,41 @@ public final class BridgeHandover implements AutoCloseable {
         Calls(String domain, String former) {
             this.domain = domain;
             this.former = former;
+        }
+
+        /** A participant that has joined before an upgrade, or beyond a limit, has no seat. It must be told and counted nevertheless. */
+        void addUnrecorded() {
+            if (instances.isOrdered(domain)) {
+                joins.forEachConfirmedBy(domain, former, (session, join) -> {
+                    Jid call = join.address().bare();
+                    if (records.findSeat(call, session.address()) == null
+                            && records.size() < CallRecordStore.MAX_ROWS) {
+                        records.update(call, record -> record.onUnrecorded(session.address(), join.address(), former));
+                    }
+                });
+            }
+        }
+
+        /** Tells this node's participants that no successor has taken back why they leave their calls. */
+        private void removeParticipants() {
+            AtomicInteger count = new AtomicInteger();
+            joins.forEachConfirmedBy(domain, former, (session, join) -> {
+                count.incrementAndGet();
+                Jid occupant = Objects.requireNonNull(join.occupant());
+                routing()
+                        .withdraw(
+                                session,
+                                Muc.removal(occupant, session.address(), HandoverOutcome.TIMED_OUT.reason()),
+                                former);
+            });
+            if (count.get() > 0) {
+                LOG.warn(
+                        "no instance of {} has taken back {} participants on this node within {} s, so they must join again;"
+                                + " check the logs of its programs and \"xmpp callbridge status\"",
+                        domain,
+                        count,
+                        Handover.TIMEOUT.toSeconds());
+            }
         }
 
         @Override
@@ -208,6 +350,7 @@ public final class BridgeHandover implements AutoCloseable {
             }
             if (isOver) {
                 running.remove(List.of(domain, former));
+                removeParticipants();
                 routing().withdrawPresence(domain, former);
             }
             return !isOver;
@@ -217,7 +360,7 @@ public final class BridgeHandover implements AutoCloseable {
         private boolean isReadyForStanzas(List<Participant> waiting) {
             return connectedNanos == null
                     ? instances.sender(domain).equals(BridgeInstances.NONE)
-                    : waiting.isEmpty() || timers.nanos() - connectedNanos >= MAX_DELAY.toNanos();
+                    : waiting.isEmpty() || timers.nanos() - connectedNanos >= Takeover.MAX_DELAY.toNanos();
         }
     }
 }

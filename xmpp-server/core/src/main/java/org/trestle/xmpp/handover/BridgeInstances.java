@@ -5,9 +5,11 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.connector.ProgramState;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -44,6 +46,22 @@ public final class BridgeInstances {
 
     boolean isEnabled(String domain) {
         return hasHandover.test(domain) && cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
+    }
+
+    /** Returns whether the calls of a domain are recorded, and handed over in order. */
+    boolean isOrdered(String domain) {
+        return cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER && hasHandover.test(domain);
+    }
+
+    /** Returns the session of this cluster that has an address, or null. */
+    @Nullable
+    Binding bindingOf(Jid user) {
+        String resource = user.resource();
+        return resource == null ? null : cluster.directory().binding(user.bare().toString(), resource);
+    }
+
+    boolean hasSessionEnded(Seat seat) {
+        return seat.isLocal && bindingOf(seat.user) == null;
     }
 
     /** Returns the instance to which a stanza that arrives from this domain now belongs, or an empty string. */
@@ -101,7 +119,7 @@ public final class BridgeInstances {
     Instant endOf(String domain, String instance) {
         Lease lease = leases.of(domain);
         return lease.history().stream()
-                .filter(each -> idOf(each.session()).equals(instance) && lease.isInUse() && isEnabled(domain))
+                .filter(each -> idOf(each.session()).equals(instance) && isEnabled(domain))
                 .map(Lease.Ending::time)
                 .findFirst()
                 .orElse(null);

@@ -22,8 +22,7 @@ import org.trestle.protocol.xml.Element;
  */
 record CallJoin(
         Presence presence, String instance, @Nullable Jid occupant, boolean hasEnded) {
-    private static final String MUC = "http://jabber.org/protocol/muc";
-    private static final String MUC_USER = MUC + "#user";
+    private static final String MUC = Muc.NAMESPACE;
 
     /**
      * Prepares a presence for being repeated. An update lacks the MUC element, which makes it a join and has the password (XEP-0045
@@ -51,6 +50,20 @@ record CallJoin(
         request.children().stream().filter(each -> !each.is("history", MUC)).forEach(join::child);
         return join.child(Element.of("history", MUC).attribute("maxchars", "0").build())
                 .build();
+    }
+
+    /** Returns a join with the call's current password, which a participant that has joined earlier may not know. */
+    static Presence withPassword(Presence join, String password) {
+        Element request = join.child("x", MUC);
+        if (password.isEmpty() || request == null) {
+            return join;
+        }
+        Element.Builder changed = Element.of("x", MUC).child("password", password);
+        request.children().stream().filter(each -> !each.is("password", MUC)).forEach(changed::child);
+        Payload content = Payload.of(join.children().stream()
+                .map(each -> each.is("x", MUC) ? changed.build() : each)
+                .toArray(Element[]::new));
+        return new Presence(join.type(), join.to(), join.from(), join.id(), join.lang(), content);
     }
 
     Jid address() {
@@ -83,11 +96,9 @@ record CallJoin(
 
     /** A room may assign another nickname than the requested one, so the status 110 counts too (XEP-0045 7.2.2). */
     private boolean isSelfPresence(Presence received, Jid from) {
-        Element user = from.bare().equals(address().bare()) ? received.child("x", MUC_USER) : null;
         return from.equals(occupant == null ? address() : occupant)
-                || (user != null
-                        && user.children().stream()
-                                .anyMatch(each -> each.is("status", MUC_USER) && "110".equals(each.attribute("code"))));
+                || (from.bare().equals(address().bare())
+                        && Muc.Status.of(received).isSelfPresence());
     }
 
     /** Returns one line of text. */

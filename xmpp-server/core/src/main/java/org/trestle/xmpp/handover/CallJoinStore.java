@@ -7,11 +7,13 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.session.DirectedPresenceRecorder;
@@ -34,9 +36,14 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
 
     private final BridgeInstances instances;
     private final GuestReadmitter guests;
+    private final CallRecorder recorder;
     private final Map<UserSession, List<CallJoin>> bySession = new ConcurrentHashMap<>();
 
-    CallJoinStore(BridgeInstances instances, GuestReadmitter guests) {
+    /** The request for which each session is waiting. */
+    private final Map<UserSession, Iq> preparing = new ConcurrentHashMap<>();
+
+    CallJoinStore(BridgeInstances instances, GuestReadmitter guests, CallRecorder recorder) {
+        this.recorder = recorder;
         this.instances = instances;
         this.guests = guests;
     }
@@ -49,6 +56,18 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
         CompletableFuture<?> answer =
                 connection == null ? null : guests.readmit(session.address().bareJid(), connection);
         return answer == null || answer.isDone() ? null : answer;
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> prepareRequest(UserSession session, Iq request) {
+        if (request.equals(preparing.remove(session))) {
+            return null;
+        }
+        CompletionStage<?> committed = recorder.recordRequest(request, session.address());
+        if (committed != null) {
+            preparing.put(session, request);
+        }
+        return committed;
     }
 
     @Override
@@ -105,6 +124,7 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
     /** Forgets a session that has ended or has moved away. */
     public void remove(UserSession session) {
         bySession.remove(session);
+        preparing.remove(session);
     }
 
     private void save(UserSession session, List<CallJoin> joins) {
@@ -118,7 +138,28 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
         return joins.stream().map(CallJoin::encode).collect(Collectors.joining("\n"));
     }
 
-    /** Returns the participants of a bridge's calls that this instance does not know. Thread-safe. */
+    /** Reports the confirmed joins that only this instance knows. Thread-safe. */
+    void forEachConfirmedBy(String domain, String instance, BiConsumer<UserSession, CallJoin> action) {
+        bySession.forEach((session, joins) -> joins.stream()
+                .filter(join -> join.address().domain().equals(domain)
+                        && join.instance().equals(instance)
+                        && join.occupant() != null
+                        && Muc.isJoin(join.presence())
+                        && !session.isSuperseded())
+                .forEach(join -> action.accept(session, join)));
+    }
+
+    /** Returns the presence with which a session would join a call now, or null if it has left. */
+    @Nullable
+    Presence joinOf(UserSession session, Jid call) {
+        return current(session).stream()
+                .filter(join -> join.address().bare().equals(call) && Muc.isJoin(join.presence()) && !join.hasEnded())
+                .map(join -> join.presence().withFrom(session.address()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns the presence that this node must repeat for an instance itself. Thread-safe. */
     List<Participant> unknownTo(String domain, String instance) {
         List<Participant> unknown = new ArrayList<>();
         bySession.forEach((session, joins) -> joins.stream()
@@ -128,8 +169,13 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
         return unknown;
     }
 
-    private static boolean isUnknown(CallJoin join, String instance) {
-        return !join.hasEnded() && !join.instance().equals(instance);
+    /** A {@link CallReplay} repeats the joins. While the cluster is being upgraded, each node repeats its confirmed ones. */
+    private boolean isUnknown(CallJoin join, String instance) {
+        return !join.hasEnded()
+                && !join.instance().equals(instance)
+                && (!Muc.isJoin(join.presence())
+                        || (join.occupant() != null
+                                && !instances.isOrdered(join.address().domain())));
     }
 
     /** Returns the presence with which a participant joins at an instance, or null if it has left or has been taken back meanwhile. */

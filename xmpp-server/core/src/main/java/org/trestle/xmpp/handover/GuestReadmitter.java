@@ -10,7 +10,6 @@ import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -61,13 +60,14 @@ public final class GuestReadmitter implements AutoCloseable {
     }
 
     /** Returns whether an account needs no admission by the instance of this connection, or has it. */
-    boolean isAdmitted(BareJid account, ComponentConnectionEntry connection) {
-        Admission admission = store.find(account.toString(), connection.domain());
+    boolean isAdmitted(Jid user, ComponentConnectionEntry connection) {
+        Admission admission = store.find(user.bare().toString(), connection.domain());
         return admission == null || admission.instance().equals(BridgeInstances.of(connection));
     }
 
     /** Asks for the admission if it is missing. The result completes when it has been granted, or after a timeout. */
-    CompletableFuture<?> readmit(BareJid account, ComponentConnectionEntry connection) {
+    CompletableFuture<?> readmit(Jid user, ComponentConnectionEntry connection) {
+        Jid account = user.bare();
         String guest = account.toString();
         Admission admission = store.find(guest, connection.domain());
         if (admission == null || isAdmitted(account, connection)) {

@@ -14,7 +14,7 @@ import org.trestle.base.time.Timers;
 
 /**
  * Offers what an ended instance has served to its successor, until the successor has taken all of it back or the time is up. The
- * items are the meetings of Jitsi's focus, or the participants of a call bridge. The {@link Subject} withholds their departures
+ * items are the meetings of Jitsi's focus, or the presence that sessions have sent to a call bridge. The {@link Subject} withholds their departures
  * meanwhile.
  *
  * <p>A handover has no replicated state of its own. Every node derives the waiting items, so any node can fail. The rounds never
@@ -25,7 +25,7 @@ public final class Handover<T> {
     public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     static final Duration RETRY_DELAY = Duration.ofSeconds(5);
-    private static final Duration ROUND_INTERVAL = Duration.ofMillis(250);
+    static final Duration ROUND_INTERVAL = Duration.ofMillis(250);
     private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
 
     /** What is handed over. */

@@ -2,7 +2,11 @@ package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
@@ -13,7 +17,12 @@ import org.trestle.xmpp.session.UserSession;
 
 /** Connects the {@link BridgeHandover} to the parts of the router. */
 record HandoverRouting(
-        RouteHooks hooks, StanzaDispatcher delivery, ComponentRouter components, SenderEndListener presence)
+        RouteHooks hooks,
+        StanzaDispatcher delivery,
+        ComponentRouter components,
+        SenderEndListener presence,
+        Endpoints endpoints,
+        StanzaRouter router)
         implements BridgeHandover.Routing {
     @Override
     public boolean sendFirst(ComponentConnectionEntry connection, Stanza stanza, @Nullable UserSession sender) {
@@ -23,6 +32,42 @@ record HandoverRouting(
                         connection.connection(),
                         RecipientSelectionMode.EACH,
                         new Envelope(stanza, sender, 0));
+    }
+
+    @Override
+    public boolean isAllowed(Stanza stanza, UserSession sender) {
+        return hooks.applyFilters(stanza, sender) == null;
+    }
+
+    @Override
+    public void sendJoin(ComponentConnectionEntry connection, Presence join, String session) {
+        deliver(endpoints.get(connection.connection()), new Envelope(join, null, 0, session, 0));
+    }
+
+    @Override
+    public void write(ComponentConnectionEntry connection, Stanza stanza) {
+        Endpoint bridge = endpoints.get(connection.connection());
+        if (bridge != null) {
+            bridge.onLoop(() -> bridge.deliver(stanza, null));
+        }
+    }
+
+    @Override
+    public void route(Stanza stanza) {
+        router.route(stanza, null);
+    }
+
+    @Override
+    public void withdraw(UserSession session, Presence unavailable, String instance) {
+        if (session instanceof Endpoint endpoint) {
+            deliver(endpoint, new Envelope(unavailable, null, 0, instance, 0));
+        }
+    }
+
+    private void deliver(@Nullable Endpoint endpoint, Envelope envelope) {
+        if (endpoint != null) {
+            delivery.deliverLocally(endpoint, RecipientSelectionMode.EACH, envelope);
+        }
     }
 
     @Override

@@ -186,7 +186,10 @@ public final class Router implements StanzaRouter {
                 this::dispatch);
         carbons = new CarbonRouting(directory, hooks, delivery);
         components = new ComponentRouter(dependencies, link, delivery, requests, bounces, meters);
-        dependencies.handover().setRouting(new HandoverRouting(hooks, delivery, components, presenceTracker.ends()));
+        dependencies
+                .handover()
+                .setRouting(new HandoverRouting(
+                        hooks, delivery, components, presenceTracker.ends(), dependencies.endpoints(), this));
         abandoned = failoverBuffer.abandoned();
         returnedStanzas = new ReturnedStanzaHandler(
                 directory,
@@ -352,6 +355,9 @@ public final class Router implements StanzaRouter {
 
     @Override
     public void routeReceived(Stanza stanza, Endpoint sender) {
+        if (!dependencies.handover().recorder().onReceived(stanza, sender)) {
+            return;
+        }
         if (stanza instanceof Iq iq && iq.isRequest()) {
             requests.whileRouting(iq, () -> route(iq, sender));
             return;

@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
@@ -82,6 +83,11 @@ public final class SenderStanzaSequencer {
          * the presence waits for the stage, and this method is called again.
          */
         default @Nullable CompletionStage<?> prepare(Presence presence) {
+            return null;
+        }
+
+        /** Does the same for an IQ of the type {@code set}. */
+        default @Nullable CompletionStage<?> prepareRequest(Iq request) {
             return null;
         }
 
@@ -348,10 +354,14 @@ public final class SenderStanzaSequencer {
     }
 
     private boolean isPrepared(Stanza stanza, Sender sender) {
-        if (!(stanza instanceof Presence presence)) {
+        CompletionStage<?> preparation;
+        if (stanza instanceof Presence presence) {
+            preparation = preparing ? null : sender.prepare(presence);
+        } else if (stanza instanceof Iq request && request.type() == Iq.Type.SET) {
+            preparation = preparing ? null : sender.prepareRequest(request);
+        } else {
             return true;
         }
-        CompletionStage<?> preparation = preparing ? null : sender.prepare(presence);
         if (preparation != null) {
             preparing = true;
             after(preparation, () -> preparing = false);

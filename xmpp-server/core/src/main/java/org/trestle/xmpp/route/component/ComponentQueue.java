@@ -154,8 +154,17 @@ final class ComponentQueue {
             release(unsent.remove());
             return true;
         }
-        if (services.handover.delays(domain, next.envelope.stanza())) {
+        BridgeHandover.Verdict verdict = services.handover.admit(domain, next.envelope.stanza());
+        if (verdict == BridgeHandover.Verdict.WAIT) {
             return false;
+        }
+        if (verdict != BridgeHandover.Verdict.SEND) {
+            Envelope removed = release(unsent.remove());
+            if (verdict == BridgeHandover.Verdict.REFUSE) {
+                services.bounces.bounce(
+                        removed, next.wasSent ? StanzaBouncer.COMPONENT_LOST : BridgeHandover.NOT_READY);
+            }
+            return true;
         }
         for (ComponentConnectionEntry connection : services.connections.of(domain)) {
             if (!isTransferTo(connection) && awaitsReceipts()) {

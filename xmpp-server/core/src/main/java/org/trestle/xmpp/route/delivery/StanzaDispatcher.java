@@ -21,6 +21,7 @@ import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
+import org.trestle.xmpp.handover.CallRecorder;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
@@ -49,6 +50,7 @@ public final class StanzaDispatcher {
     private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
     private final LeaseFence fence;
+    private final CallRecorder calls;
     private final OpenRequestTracker requests;
     private final StanzaBouncer bounces;
     private final UndeliveredStanzaPolicy undelivered;
@@ -74,6 +76,7 @@ public final class StanzaDispatcher {
         this.failoverBuffer = failoverBuffer;
         this.link = link;
         this.fence = fence;
+        this.calls = dependencies.handover().recorder();
         this.requests = requests;
         this.presenceTracker = presenceTracker;
         this.bounces = bounces;
@@ -314,6 +317,7 @@ public final class StanzaDispatcher {
         switch (delivery) {
             case ACCEPTED -> {
                 meters.count(RouteOutcome.DELIVERED);
+                calls.onDelivered(stanza, endpoint);
                 if (presence != null) {
                     presenceTracker.onDelivered(presence, envelope, endpoint);
                 }

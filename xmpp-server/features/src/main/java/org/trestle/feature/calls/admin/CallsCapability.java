@@ -28,6 +28,7 @@ import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.runtime.ports.NodeListQuery;
 import org.trestle.xmpp.handover.AdmissionRequestStore;
+import org.trestle.xmpp.handover.CallRecordStore;
 import org.trestle.xmpp.policy.DrainingSites;
 
 /** Registers spaces, the calls in them and the join page with the node. */
@@ -60,7 +61,8 @@ public final class CallsCapability {
             .secret(StoredSecret.of(
                     "bridge-passcodes",
                     "change the passcodes of the calls on the bridges that have a handover",
-                    AdmissionRequestStore.TABLE))
+                    AdmissionRequestStore.TABLE,
+                    CallRecordStore.TABLE))
             .access(SpaceAccess::grantsOf, "spaces", "of-account.guest-admission")
             .metric("calls.bridges", "Connected call bridges that host spaces, in the whole cluster.")
             .metric("calls.live", "Live calls in spaces, in the whole cluster.")

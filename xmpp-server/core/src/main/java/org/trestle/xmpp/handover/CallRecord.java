@@ -1,0 +1,319 @@
+package org.trestle.xmpp.handover;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.xml.Element;
+
+/**
+ * What the cluster has seen of one call: its participants, their order and roles, and its settings. It is a mutable copy of the call's
+ * rows, and {@link CallRecordStore} commits its changes.
+ */
+final class CallRecord {
+    /** Moderators come first, and otherwise the order is that of the confirmed joins. */
+    private static final Comparator<Seat> REPLAY_ORDER = Comparator.<Seat>comparingInt(
+                    seat -> -Muc.rank(seat.affiliation))
+            .thenComparing(seat -> !seat.isModerator())
+            .thenComparingLong(seat -> seat.order);
+
+    private static final int MAX_PENDING_CHARS = 4 * CallSettings.MAX_CHARS;
+    private static final int MAX_PASSWORD_CHARS = 256;
+
+    final Jid call;
+    private final Instant now;
+    private final Map<Jid, Seat> seats = new LinkedHashMap<>();
+
+    /** The instance on which the call is complete. Any other gets no stanzas from users for this call. */
+    private String instance = BridgeInstances.NONE;
+
+    private CallSettings settings = new CallSettings();
+    /** The unanswered requests that would change the settings, by their senders and IDs. */
+    private final Map<String, String> pending = new LinkedHashMap<>();
+
+    private Instant lastRequest = Instant.EPOCH;
+    /** The IDs of the restoring requests that a successor has accepted, and of those that it has refused. */
+    final Set<String> accepted = new TreeSet<>();
+
+    final Set<String> refused = new TreeSet<>();
+
+    CallRecord(Jid call, Instant now) {
+        this.call = call;
+        this.now = now;
+    }
+
+    Collection<Seat> seats() {
+        return seats.values();
+    }
+
+    @Nullable
+    Seat seat(Jid user) {
+        return seats.get(user);
+    }
+
+    void add(Seat seat) {
+        seats.put(seat.user, seat);
+    }
+
+    /** Returns the participants in the order in which their joins are repeated. */
+    List<Seat> participants() {
+        return seats().stream().filter(Seat::isPresent).sorted(REPLAY_ORDER).toList();
+    }
+
+    CallSettings settings() {
+        return settings;
+    }
+
+    boolean isOpenAt(String successor) {
+        return instance.equals(successor);
+    }
+
+    /** Lets users reach the call on a successor. */
+    void open(String successor) {
+        instance = successor;
+        accepted.clear();
+        refused.clear();
+        if (seats().stream().noneMatch(Seat::isPresent)) {
+            settings = new CallSettings();
+        }
+    }
+
+    private Seat seatOrNew(Jid user, Jid address, String at) {
+        if (instance.isEmpty()) {
+            instance = at;
+        }
+        Seat seat = seats.computeIfAbsent(user, first -> new Seat(user, address, now));
+        seat.hasRejoined |= seat.state == Seat.State.LEFT && (seat.knownTo.size() > 1 || !seat.instance.equals(at));
+        return seat;
+    }
+
+    /** Notes that an instance has received a join or an update. */
+    void onJoin(Jid user, Jid address, String password, boolean isLocal, String at) {
+        Seat seat = seatOrNew(user, address, at);
+        if (seat.isAwaitedBy(at)) {
+            seat.offeredTo = at;
+        } else if (!seat.isPresent()) {
+            seat.state = Seat.State.JOINING;
+            seat.address = address;
+            seat.instance = at;
+            seat.isLocal = isLocal;
+            seat.password = password.length() > MAX_PASSWORD_CHARS ? "" : password;
+        }
+    }
+
+    /** Notes that a user has left, or was removed. */
+    void onDeparture(Jid user) {
+        Seat seat = seats.get(user);
+        if (seat != null) {
+            seat.state = Seat.State.LEFT;
+            seat.password = "";
+        }
+    }
+
+    /** Adds a participant whose join the cluster has not seen. It may be the moderator, so the others must not replace it. */
+    void onUnrecorded(Jid user, Jid address, String at) {
+        if (!seats.containsKey(user)) {
+            Seat seat = seatOrNew(user, address, at);
+            seat.state = Seat.State.PRESENT;
+            seat.instance = at;
+            seat.role = "moderator";
+        }
+    }
+
+    /** Without the status 110, the requested address identifies a user's own presence, unless another user has that address. */
+    boolean isSelfPresence(Jid from, Jid user, Muc.Status status) {
+        Seat seat = seats.get(user);
+        return status.isSelfPresence()
+                || (seat != null
+                        && seat.state != Seat.State.LEFT
+                        && seat.address.equals(from)
+                        && (seat.isPresent()
+                                || seats().stream().noneMatch(each -> each.isPresent() && each.address.equals(from))));
+    }
+
+    /** Notes a participant's own available presence from an instance. */
+    void onConfirmed(Jid user, Jid occupant, Muc.Status status, boolean isLocal, String at) {
+        if (status.role().equals("none")) {
+            return; // A user without a role is not in the room.
+        }
+        Seat seat = seatOrNew(user, occupant, at);
+        if (!seat.isPresent()) {
+            admit(seat, status);
+            seat.isLocal = isLocal;
+        } else if (seat.isAwaitedBy(at)) {
+            takeBack(seat, status, at);
+        } else if (isOpenAt(at)) {
+            // Until the call is open, the roles are side effects of the handover.
+            if (!status.role().equals(seat.grantedRole)) {
+                seat.role = status.role();
+            }
+            if (!status.affiliation().equals(seat.grantedAffiliation)) {
+                seat.affiliation = status.affiliation();
+                settings.onAffiliation(user, status.affiliation());
+            }
+        }
+        seat.address = occupant;
+        seat.instance = at;
+        seat.grantedRole = status.role();
+        seat.grantedAffiliation = status.affiliation();
+    }
+
+    private void admit(Seat seat, Muc.Status status) {
+        boolean isFirst = seats().stream().noneMatch(Seat::isPresent);
+        if (isFirst || status.isNewRoom()) {
+            settings = new CallSettings();
+            settings.isCreationSeen = status.isNewRoom();
+        }
+        settings.isUnlocked |= !status.isNewRoom();
+        settings.onAffiliation(seat.user, status.affiliation());
+        seat.order = seats().stream().mapToLong(each -> each.order).max().orElse(0) + 1;
+        seat.state = Seat.State.PRESENT;
+        seat.role = status.role();
+        seat.affiliation = status.affiliation();
+        seat.hasCreatedRoom = false;
+        seat.refusedBy = BridgeInstances.NONE;
+    }
+
+    /** A bridge that lets the first participant moderate gives that role to the oldest one, if the moderators have left. */
+    private void takeBack(Seat seat, Muc.Status status, String at) {
+        boolean isPromoted = status.role().equals("moderator")
+                && Muc.rank(status.affiliation()) == 0
+                && seats().stream().noneMatch(each -> each.isPresent() && each.isModerator());
+        if (isPromoted) {
+            seat.role = status.role();
+        }
+        seat.hasCreatedRoom = status.isNewRoom();
+        seat.refusedBy = BridgeInstances.NONE;
+        seat.setOutcome(isPromoted ? HandoverOutcome.PROMOTED : HandoverOutcome.TAKEN_BACK, at);
+    }
+
+    /** Notes a participant's own unavailable presence from an instance. */
+    void onRemoved(Jid user, Muc.Status status, String at) {
+        Seat seat = seats.get(user);
+        if (seat == null) {
+            return;
+        }
+        if (status.isNicknameChange()) {
+            Jid renamed = status.nickname() == null ? null : Jid.parse(call + "/" + status.nickname());
+            seat.address = renamed == null ? seat.address : renamed;
+            return;
+        }
+        if (status.isBan()) {
+            settings.onAffiliation(user, "outcast");
+        }
+        if (seat.isAwaitedBy(at) || (seat.isPresent() && !isOpenAt(at))) {
+            seat.refusedBy = at;
+        } else {
+            onDeparture(user);
+        }
+    }
+
+    /** Notes a presence error from an instance. For a participant that the instance has confirmed, it only refuses an update. */
+    void onError(Jid user, String at) {
+        Seat seat = seats.get(user);
+        if (seat != null && seat.isAwaitedBy(at)) {
+            seat.refusedBy = at;
+        } else if (seat != null && !seat.isPresent()) {
+            onDeparture(user);
+        }
+    }
+
+    boolean isPrivileged(Jid user) {
+        Seat seat = seats.get(user);
+        return settings.isPrivileged(user) || (seat != null && seat.isPresent() && seat.isModerator());
+    }
+
+    /** Notes a request that will change the settings if the bridge accepts it. Other users cannot use up the room for a moderator's. */
+    void onRequest(Jid sender, String id, Element query) {
+        String key = keyOf(sender, id);
+        String text = query.toString();
+        if (text.equals(pending.get(key)) || seats.isEmpty()) {
+            return;
+        }
+        boolean isPrivileged = isPrivileged(sender);
+        int added = key.length() + text.length();
+        int total = added
+                + pending.entrySet().stream()
+                        .mapToInt(
+                                each -> each.getKey().length() + each.getValue().length())
+                        .sum();
+        if (added <= CallSettings.MAX_CHARS && total <= (isPrivileged ? MAX_PENDING_CHARS : CallSettings.MAX_CHARS)) {
+            pending.put(key, text);
+            lastRequest = now;
+        } else {
+            settings.hasGaps |= isPrivileged;
+        }
+    }
+
+    boolean isPending(Jid sender, String id) {
+        return pending.containsKey(keyOf(sender, id));
+    }
+
+    void onResponse(Jid requester, String id, boolean isAccepted) {
+        String query = pending.remove(keyOf(requester, id));
+        if (query != null && isAccepted) {
+            settings.accept(
+                    requester,
+                    Element.parse(query),
+                    nickname -> participants().stream()
+                            .filter(each -> nickname.equals(each.address.resource()))
+                            .map(each -> each.user)
+                            .findFirst()
+                            .orElse(null));
+        }
+    }
+
+    /** Forgets the unanswered requests unless one was sent after this time. */
+    void expireRequests(Instant limit) {
+        if (lastRequest.isBefore(limit)) {
+            pending.clear();
+        }
+    }
+
+    private static String keyOf(Jid sender, String id) {
+        return sender + "\n" + id;
+    }
+
+    /** Writes everything except the seats, which have rows of their own. */
+    void write(DataOutputStream out) throws IOException {
+        out.writeUTF(instance);
+        settings.write(out);
+        out.writeLong(lastRequest.toEpochMilli());
+        out.writeInt(pending.size());
+        for (Map.Entry<String, String> each : pending.entrySet()) {
+            out.writeUTF(each.getKey());
+            out.writeUTF(each.getValue());
+        }
+        for (Set<String> ids : List.of(accepted, refused)) {
+            out.writeInt(ids.size());
+            for (String id : ids) {
+                out.writeUTF(id);
+            }
+        }
+    }
+
+    static CallRecord read(DataInputStream in, Jid call, Instant now) throws IOException {
+        CallRecord record = new CallRecord(call, now);
+        record.instance = in.readUTF();
+        record.settings = CallSettings.read(in);
+        record.lastRequest = Instant.ofEpochMilli(in.readLong());
+        for (int left = in.readInt(); left > 0; left--) {
+            record.pending.put(in.readUTF(), in.readUTF());
+        }
+        for (Set<String> ids : List.of(record.accepted, record.refused)) {
+            for (int left = in.readInt(); left > 0; left--) {
+                ids.add(in.readUTF());
+            }
+        }
+        return record;
+    }
+}

@@ -1,0 +1,85 @@
+package org.trestle.xmpp.handover;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.BiPredicate;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.connector.ProgramState;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
+
+/**
+ * Deletes the seats that no instance needs any more. The node with a bridge's connection does this, or every node if there is none.
+ *
+ * @param isHeld whether the presence from an instance of a domain is still valid
+ */
+record CallRecordCleaner(
+        Cluster cluster,
+        CallRecordStore records,
+        BridgeInstances instances,
+        ConnectorLeases leases,
+        Timers timers,
+        BiPredicate<String, String> isHeld) {
+    static final Duration INTERVAL = Duration.ofSeconds(30);
+
+    /** An instance that is still working this long after a stanza was sent to it has read that stanza. */
+    private static final Duration READ_TIME = Duration.ofMinutes(2);
+
+    /** How long a departure is kept for an instance that is not waiting as a standby. */
+    private static final Duration RETENTION = Duration.ofDays(30);
+
+    private static final Duration RETENTION_WHEN_FULL = Duration.ofHours(1);
+
+    void run() {
+        if (!cluster.serving()) {
+            return;
+        }
+        Duration retention = records.size() > CallRecordStore.MAX_ROWS / 2 ? RETENTION_WHEN_FULL : RETENTION;
+        for (CallRecord call : records.all("")) {
+            ComponentConnectionEntry connection = instances.connection(call.call.domain());
+            if (connection == null || connection.node().equals(cluster.self())) {
+                records.update(call.call, current -> clean(current, retention));
+            }
+        }
+    }
+
+    private void clean(CallRecord call, Duration retention) {
+        String domain = call.call.domain();
+        if (!instances.isOrdered(domain)) {
+            call.seats().clear();
+            return;
+        }
+        Lease lease = leases.of(domain);
+        Lease.Holder holder = lease.holder();
+        Instant now = timers.confirmedNow();
+        Instant readLimit = now.minus(READ_TIME);
+        boolean isWorking = holder != null
+                && holder.since().isBefore(readLimit)
+                && !holder.isOverdue()
+                && !holder.isUnresponsive()
+                && holder.program() != ProgramState.STARTING
+                && call.isOpenAt(instances.holder(domain));
+        List<String> standbys =
+                lease.standbyInstances().stream().map(Lease.Instance::name).toList();
+        call.expireRequests(readLimit);
+        for (Seat seat : call.seats()) {
+            if (seat.state != Seat.State.LEFT) {
+                if (instances.hasSessionEnded(seat) || (holder == null && !isHeld.test(domain, seat.instance))) {
+                    call.onDeparture(seat.user);
+                }
+            } else if (seat.changed.isBefore(readLimit)) {
+                boolean hasExpired = seat.changed.isBefore(now.minus(retention));
+                seat.knownTo.removeIf(name -> (isWorking
+                                && holder != null
+                                && name.equals(holder.instance().name()))
+                        || (hasExpired && !standbys.contains(name)));
+            }
+        }
+        call.seats()
+                .removeIf(seat ->
+                        seat.state == Seat.State.LEFT && seat.knownTo.isEmpty() && seat.changed.isBefore(readLimit));
+    }
+}

@@ -1,0 +1,241 @@
+package org.trestle.xmpp.handover;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.ReadSet;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateFullException;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
+
+/**
+ * The table of {@link CallRecord}s. A call has one row, and one more for each {@link Seat}. A node applies its updates of a call in
+ * their order, and combines those that arrive during a commit. Thread-safe.
+ */
+public final class CallRecordStore {
+    public static final String TABLE = "bridge-calls";
+
+    static final int MAX_ROWS = 100_000;
+    private static final int MAX_QUEUED_UPDATES = 50_000;
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    private static final class Batch {
+        final List<Consumer<CallRecord>> updates = new ArrayList<>();
+        final CompletableFuture<Void> committed = new CompletableFuture<>();
+        boolean hasOverflowed;
+    }
+
+    private final Cluster cluster;
+    private final ConnectorLeases leases;
+    private final Timers timers;
+    private final BackgroundTaskHealth health;
+    /** The next batch of each call that has a commit in flight. The map guards the batches and their total size. */
+    private final Map<Jid, Batch> queued = new HashMap<>();
+
+    private int queuedUpdates;
+    private volatile boolean closed;
+
+    CallRecordStore(Cluster cluster, ConnectorLeases leases, Timers timers, MeterRegistry registry) {
+        this.cluster = cluster;
+        this.leases = leases;
+        this.timers = timers;
+        this.health = new BackgroundTaskHealth("call-records", registry);
+    }
+
+    /** Neither a domain nor a local part can contain a space. */
+    private static String keyOf(Jid call) {
+        return call.domain() + ' ' + call.local() + ' ';
+    }
+
+    private static Jid callOf(Row row) {
+        String[] parts = row.key().split(" ", 3);
+        return Jid.of(parts[1] + '@' + parts[0]);
+    }
+
+    /** Returns the records of a bridge's calls, or of all calls if the domain is empty. */
+    static List<CallRecord> read(Tables tables, String domain) {
+        return decode(tables.rows(TABLE, domain.isEmpty() ? "" : domain + ' '), Instant.EPOCH);
+    }
+
+    /** A call's own row precedes those of its seats, because its key is their prefix. */
+    private static List<CallRecord> decode(List<Row> rows, Instant now) {
+        List<CallRecord> calls = new ArrayList<>();
+        String prefix = null;
+        for (Row row : rows) {
+            if (prefix != null && row.key().startsWith(prefix)) {
+                calls.get(calls.size() - 1).add(FORMAT.read(row.value(), Seat::read));
+            } else {
+                prefix = row.key();
+                calls.add(FORMAT.read(row.value(), in -> CallRecord.read(in, callOf(row), now)));
+            }
+        }
+        return calls;
+    }
+
+    List<CallRecord> all(String domain) {
+        return read(cluster.tables(), domain);
+    }
+
+    @Nullable
+    CallRecord find(Jid call) {
+        return decode(cluster.tables().rows(TABLE, keyOf(call)), timers.now()).stream()
+                .findFirst()
+                .orElse(null);
+    }
+
+    @Nullable
+    CallRecord findWithoutSeats(Jid call) {
+        Row row = cluster.tables().get(TABLE, keyOf(call));
+        return row == null ? null : decode(List.of(row), Instant.EPOCH).get(0);
+    }
+
+    @Nullable
+    Seat findSeat(Jid call, Jid user) {
+        Row row = cluster.tables().get(TABLE, keyOf(call) + user);
+        return row == null ? null : FORMAT.read(row.value(), Seat::read);
+    }
+
+    int size() {
+        return cluster.tables().size(TABLE);
+    }
+
+    /** Reports the call of each changed row, on the thread that applies the log. */
+    ListenerRegistration onChanged(Consumer<Jid> listener) {
+        return cluster.tables()
+                .watch(
+                        TABLE,
+                        (before, after) ->
+                                listener.accept(callOf(after == null ? Objects.requireNonNull(before) : after)));
+    }
+
+    /** Returns whether this node has updates of a call that the table may not show yet. */
+    boolean isUpdating(Jid call) {
+        synchronized (queued) {
+            return queued.containsKey(call);
+        }
+    }
+
+    /** Changes a record. The update is repeated after a conflict or a failure, so it must have no other effects. The result never fails. */
+    CompletableFuture<Void> update(Jid call, Consumer<CallRecord> update) {
+        boolean isIdle;
+        Batch batch;
+        synchronized (queued) {
+            isIdle = !queued.containsKey(call);
+            batch = queued.computeIfAbsent(call, first -> new Batch());
+            if (queuedUpdates < MAX_QUEUED_UPDATES) {
+                queuedUpdates++;
+                batch.updates.add(update);
+            } else {
+                batch.hasOverflowed = true;
+            }
+        }
+        if (isIdle) {
+            commitNext(call);
+        }
+        return batch.committed;
+    }
+
+    private void commitNext(Jid call) {
+        Batch batch;
+        synchronized (queued) {
+            batch = Objects.requireNonNull(queued.remove(call));
+            if (batch.updates.isEmpty() && !batch.hasOverflowed) {
+                return;
+            }
+            queued.put(call, new Batch());
+        }
+        List<Consumer<CallRecord>> updates = new ArrayList<>(batch.updates);
+        if (batch.hasOverflowed) {
+            updates.add(CallRecordStore::markGaps);
+        }
+        commit(call, batch, updates);
+    }
+
+    private void commit(Jid call, Batch batch, List<Consumer<CallRecord>> updates) {
+        health.watch(OptimisticUpdate.commit(
+                        cluster.tables()::commit,
+                        () -> new OptimisticUpdate.Plan<>(plan(call, updates), true),
+                        () -> new ClusterUnavailableException("the record of " + call + " keeps changing")))
+                .whenComplete((done, failure) -> {
+                    if (failure == null || closed) {
+                        synchronized (queued) {
+                            queuedUpdates -= batch.updates.size();
+                        }
+                        commitNext(call);
+                        batch.committed.complete(null);
+                        return;
+                    }
+                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                    boolean isTemporary =
+                            cause instanceof ClusterUnavailableException && !(cause instanceof StateFullException);
+                    timers.after(
+                            RETRY_DELAY,
+                            () -> commit(call, batch, isTemporary ? updates : List.of(CallRecordStore::markGaps)));
+                });
+    }
+
+    /** This replaces the updates that had to be discarded, so that the call is never continued with outdated settings. */
+    private static void markGaps(CallRecord call) {
+        call.settings().hasGaps = true;
+    }
+
+    private @Nullable Change plan(Jid call, List<Consumer<CallRecord>> updates) {
+        String prefix = keyOf(call);
+        Instant now = timers.now();
+        List<Row> rows = cluster.tables().rows(TABLE, prefix);
+        CallRecord record =
+                rows.isEmpty() ? new CallRecord(call, now) : decode(rows, now).get(0);
+        Map<String, byte[]> before = new HashMap<>();
+        rows.forEach(row -> before.put(row.key(), row.value()));
+        updates.forEach(each -> each.accept(record));
+
+        Change.Builder change = Change.of();
+        Lease lease = null;
+        for (Seat seat : record.seats()) {
+            byte[] earlier = before.remove(prefix + seat.user);
+            if (!Arrays.equals(earlier, FORMAT.write(seat::write))) {
+                boolean hadLeft = earlier != null && FORMAT.read(earlier, Seat::read).state == Seat.State.LEFT;
+                if (!hadLeft || seat.state != Seat.State.LEFT) {
+                    lease = lease == null ? ReadSet.untracked(() -> leases.of(call.domain())) : lease;
+                    seat.touch(lease, now);
+                }
+                change.put(TABLE, prefix + seat.user, FORMAT.write(seat::write));
+            }
+        }
+        if (!record.seats().isEmpty()) {
+            byte[] value = FORMAT.write(record::write);
+            if (!Arrays.equals(before.remove(prefix), value)) {
+                change.put(TABLE, prefix, value);
+            }
+        }
+        before.keySet().forEach(key -> change.delete(TABLE, key));
+        Change built = change.build();
+        return built.ops().isEmpty() ? null : built;
+    }
+
+    void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,194 @@
+package org.trestle.xmpp.handover;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.RateLimit;
+import org.trestle.base.time.Timers;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.Endpoint;
+
+/**
+ * Keeps the {@link CallRecord}s current. It reads the stanzas in both directions on the node with the bridge's connection, so it sees
+ * them in the bridge's order, whoever has sent them. Thread-safe.
+ */
+public final class CallRecorder {
+    /** The new seats, and the requests without moderator rights, of one account or of one foreign domain. */
+    private static final RateLimit ADDITIONS = new RateLimit(600, Duration.ofMinutes(1));
+
+    private final CallRecordStore records;
+    private final BridgeInstances instances;
+    private final KeyedRateLimiter additions;
+
+    CallRecorder(CallRecordStore records, BridgeInstances instances, Timers timers) {
+        this.records = records;
+        this.instances = instances;
+        this.additions = new KeyedRateLimiter(ADDITIONS, timers::nanos);
+    }
+
+    /** Notes a stanza that an endpoint has accepted for its peer. */
+    public void onDelivered(Stanza stanza, Endpoint recipient) {
+        Jid to = stanza.to();
+        Jid user = stanza.from();
+        if (to == null || user == null || !isRecorded(recipient, to)) {
+            return;
+        }
+        Jid call = to.bare();
+        if (stanza instanceof Iq iq) {
+            recordRequest(iq, user);
+        } else if (stanza instanceof Presence presence && presence.isAvailability()) {
+            boolean isUpdating = records.isUpdating(call);
+            Seat seat = records.findSeat(call, user);
+            String at = BridgeInstances.idOf(recipient.sessionId());
+            if (presence.type() == Presence.Type.UNAVAILABLE) {
+                if (seat != null || isUpdating) {
+                    records.update(call, record -> record.onDeparture(user));
+                }
+            } else if (Muc.isJoin(presence)
+                    && (seat == null ? admitsSeat(user) : isUpdating || !seat.isPresentAt(at))) {
+                String password = Muc.passwordOf(presence);
+                boolean isLocal = instances.bindingOf(user) != null;
+                update(call, at, record -> record.onJoin(user, to, password, isLocal, at));
+            }
+        }
+    }
+
+    /**
+     * Records a request that may change a call's settings. A local session waits for the result before it sends the request, so that the
+     * loss of the bridge's node cannot hide the change. Returns null if there is nothing to record.
+     */
+    @Nullable
+    CompletionStage<?> recordRequest(Iq request, Jid sender) {
+        Jid call = request.to();
+        String namespace = request.type() == Iq.Type.SET ? request.content().firstNamespace() : null;
+        if (!(Muc.ADMIN.equals(namespace) || Muc.OWNER.equals(namespace))
+                || call == null
+                || call.local() == null
+                || call.resource() != null
+                || !instances.isOrdered(call.domain())) {
+            return null;
+        }
+        Element query = request.children().get(0);
+        CallRecord known = records.find(call);
+        boolean isRecorded = known == null
+                ? records.isUpdating(call) && admits(sender)
+                : known.isPrivileged(sender) || known.isPending(sender, request.id()) || admits(sender);
+        String id = request.id();
+        return isRecorded ? records.update(call, record -> record.onRequest(sender, id, query)) : null;
+    }
+
+    /**
+     * Notes a stanza that a peer has sent. A connector resends it through another node unless its effect has been committed. Returns
+     * false if the stanza answers a request of the handover, and must not be routed.
+     */
+    public boolean onReceived(Stanza stanza, Endpoint sender) {
+        Jid from = stanza.from();
+        Jid user = stanza.to();
+        if (from == null || user == null || !isRecorded(sender, from)) {
+            return true;
+        }
+        String at = BridgeInstances.idOf(sender.sessionId());
+        CompletableFuture<?> committed = null;
+        boolean isRouted = true;
+        if (stanza instanceof Presence presence) {
+            isRouted = !confirmsEarlierDeparture(presence, from, user, at);
+            committed = isRouted ? onPresence(presence, from, user, at) : null;
+        } else if (stanza instanceof Iq iq && !iq.isRequest() && from.resource() == null) {
+            isRouted = !iq.id().startsWith(CallReplay.ID_PREFIX);
+            committed = onResponse(iq.id(), !iq.isError(), from, user, at);
+        }
+        if (committed != null && !committed.isDone()) {
+            sender.deferOnlyAckUntil(committed);
+        }
+        return isRouted;
+    }
+
+    /** The participant must not see this presence, because it would take it for the end of its current call. */
+    private boolean confirmsEarlierDeparture(Presence presence, Jid from, Jid user, String at) {
+        Seat seat = presence.type() == Presence.Type.UNAVAILABLE ? records.findSeat(from.bare(), user) : null;
+        return seat != null
+                && seat.mustLeaveFirst(at)
+                && (seat.address.equals(from) || Muc.Status.of(presence).isSelfPresence());
+    }
+
+    private @Nullable CompletableFuture<?> onPresence(Presence presence, Jid from, Jid user, String at) {
+        Jid call = from.bare();
+        boolean isUpdating = records.isUpdating(call);
+        Seat seat = records.findSeat(call, user);
+        if (presence.isError()) {
+            return seat == null && !isUpdating ? null : update(call, at, record -> record.onError(user, at));
+        }
+        Muc.Status status = Muc.Status.of(presence);
+        boolean mayBeSelfPresence = status.isSelfPresence()
+                ? seat != null || admitsSeat(user)
+                : (seat == null || seat.state == Seat.State.LEFT) ? isUpdating : seat.address.equals(from);
+        if (!mayBeSelfPresence || !presence.isAvailability()) {
+            return null;
+        }
+        boolean isAvailable = presence.type() == Presence.Type.AVAILABLE;
+        boolean isLocal = instances.bindingOf(user) != null;
+        return update(call, at, record -> {
+            if (!record.isSelfPresence(from, user, status)) {
+                return;
+            }
+            if (isAvailable) {
+                record.onConfirmed(user, from, status, isLocal, at);
+            } else {
+                record.onRemoved(user, status, at);
+            }
+        });
+    }
+
+    private @Nullable CompletableFuture<?> onResponse(String id, boolean isAccepted, Jid call, Jid user, String at) {
+        if (id.startsWith(CallReplay.ID_PREFIX)) {
+            return update(call, at, record -> {
+                if (!record.isOpenAt(at)) {
+                    (isAccepted ? record.accepted : record.refused).add(id);
+                }
+            });
+        }
+        // The table is read last, so that a request cannot be missed while its commit completes.
+        boolean isUpdating = records.isUpdating(call);
+        CallRecord known = isUpdating ? null : records.findWithoutSeats(call);
+        return isUpdating || (known != null && known.isPending(user, id))
+                ? records.update(call, record -> record.onResponse(user, id, isAccepted))
+                : null;
+    }
+
+    /** Ignores a connector that has no lease. A former instance's late stanzas do not count once the call is open on its successor. */
+    private CompletableFuture<?> update(Jid call, String at, Consumer<CallRecord> update) {
+        if (!instances.known(call.domain()).contains(at)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return records.update(call, record -> {
+            if (instances.known(call.domain()).stream()
+                    .takeWhile(each -> !each.equals(at) && !each.equals(BridgeInstances.NONE))
+                    .noneMatch(record::isOpenAt)) {
+                update.accept(record);
+            }
+        });
+    }
+
+    private boolean isRecorded(Endpoint bridge, Jid call) {
+        return call.local() != null
+                && ConnectorSessions.isSession(bridge.sessionId())
+                && instances.isOrdered(call.domain());
+    }
+
+    private boolean admitsSeat(Jid user) {
+        return records.size() < CallRecordStore.MAX_ROWS && admits(user);
+    }
+
+    private boolean admits(Jid user) {
+        return additions.tryAcquire(
+                instances.bindingOf(user) == null ? user.domain() : user.bare().toString());
+    }
+}

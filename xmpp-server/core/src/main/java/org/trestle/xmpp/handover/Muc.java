@@ -1,0 +1,118 @@
+package org.trestle.xmpp.handover;
+
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
+
+/** The parts of XEP-0045 that a handover reads and writes. */
+final class Muc {
+    static final String NAMESPACE = "http://jabber.org/protocol/muc";
+    static final String USER = NAMESPACE + "#user";
+    static final String ADMIN = NAMESPACE + "#admin";
+    static final String OWNER = NAMESPACE + "#owner";
+
+    private Muc() {}
+
+    /** What a room's presence says about an occupant. An attribute that the room has omitted is empty. */
+    record Status(String role, String affiliation, @Nullable String nickname, List<String> codes) {
+        static Status of(Presence presence) {
+            Element user = presence.child("x", USER);
+            Element item = user == null ? null : user.child("item", USER);
+            return new Status(
+                    known(item, "role", List.of("moderator", "participant", "visitor", "none")),
+                    affiliationOf(item),
+                    item == null ? null : item.attribute("nick"),
+                    user == null
+                            ? List.of()
+                            : user.children().stream()
+                                    .filter(each -> each.is("status", USER))
+                                    .map(each -> Objects.toString(each.attribute("code"), ""))
+                                    .toList());
+        }
+
+        boolean isSelfPresence() {
+            return codes.contains("110");
+        }
+
+        boolean isNewRoom() {
+            return codes.contains("201");
+        }
+
+        boolean isBan() {
+            return codes.contains("301") || affiliation.equals("outcast");
+        }
+
+        boolean isNicknameChange() {
+            return codes.contains("303");
+        }
+    }
+
+    static String affiliationOf(@Nullable Element item) {
+        return known(item, "affiliation", List.of("owner", "admin", "member", "none", "outcast"));
+    }
+
+    private static String known(@Nullable Element item, String attribute, List<String> values) {
+        String value = item == null ? null : item.attribute(attribute);
+        return value != null && values.contains(value) ? value : "";
+    }
+
+    /** Orders roles, or affiliations, by their rights. */
+    static int rank(String roleOrAffiliation) {
+        return switch (roleOrAffiliation) {
+            case "owner" -> 2;
+            case "admin", "moderator" -> 1;
+            case "visitor" -> -1;
+            default -> 0;
+        };
+    }
+
+    /** Returns whether an available presence can make its sender a participant. Old clients omit the MUC element. */
+    static boolean isJoin(Presence presence) {
+        Jid to = presence.to();
+        return to != null
+                && to.local() != null
+                && (to.resource() != null || presence.content().hasChild("x", NAMESPACE));
+    }
+
+    /** Returns the password of a join, or an empty string. */
+    static String passwordOf(Presence join) {
+        Element request = join.child("x", NAMESPACE);
+        Element password = request == null ? null : request.child("password", NAMESPACE);
+        return password == null ? "" : password.text();
+    }
+
+    /** Returns a request with a single item, because some services ignore further ones. */
+    static Element adminQuery(String subjectAttribute, String subject, String attribute, String value) {
+        return Element.of("query", ADMIN)
+                .child(Element.of("item", ADMIN)
+                        .attribute(subjectAttribute, subject)
+                        .attribute(attribute, value)
+                        .build())
+                .build();
+    }
+
+    /** Returns the presence that tells an occupant of its removal for a technical reason (XEP-0045 7.14). */
+    static Presence removal(Jid occupant, Jid user, String reason) {
+        Element item = Element.of("item", USER)
+                .attribute("affiliation", "none")
+                .attribute("role", "none")
+                .child("reason", reason)
+                .build();
+        return Presence.of(
+                Presence.Type.UNAVAILABLE,
+                occupant,
+                user,
+                Element.of("x", USER)
+                        .child(item)
+                        .child(status("110"))
+                        .child(status("333"))
+                        .build());
+    }
+
+    private static Element status(String code) {
+        return Element.of("status", USER).attribute("code", code).build();
+    }
+}

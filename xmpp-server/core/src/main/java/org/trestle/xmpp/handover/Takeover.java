@@ -1,0 +1,221 @@
+package org.trestle.xmpp.handover;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.handover.BridgeHandover.Verdict;
+import org.trestle.xmpp.lease.Lease;
+
+/**
+ * One node's part in the takeover of a bridge's calls by one instance. Every node keeps its users' stanzas from the calls that have not
+ * been rebuilt, and the node with the instance's connection runs the {@link CallReplay}s. The rounds never overlap.
+ */
+final class Takeover {
+    private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
+
+    /** How long a takeover that makes no progress can delay the stanzas of all users. */
+    static final Duration MAX_DELAY = Duration.ofSeconds(5);
+
+    /** This limits the joins that are fetched and sent at once. */
+    private static final int MAX_NEW_CALLS_PER_ROUND = 100;
+
+    /** @param isHeld whether the presence from an instance of a domain is still valid */
+    record Services(
+            Cluster cluster,
+            CallRecordStore records,
+            BridgeInstances instances,
+            GuestReadmitter guests,
+            JoinFetcher joins,
+            BridgeHandover.Routing routing,
+            Timers timers,
+            BiPredicate<String, String> isHeld) {}
+
+    private final Services services;
+    private final String domain;
+    private final Lease.Holder holder;
+    private final String successor;
+    private final Map<Jid, CallReplay> replays = new HashMap<>();
+    /** The calls that the next round must look at. */
+    private final Set<Jid> unfinished = ConcurrentHashMap.newKeySet();
+
+    /** The connection on this node to which the replays belong. */
+    private @Nullable ComponentConnectionEntry replayedOver;
+
+    private boolean hasReported;
+    private int fewestWaiting = Integer.MAX_VALUE;
+    /** When the successor became able to read stanzas, or null while it is not. */
+    private volatile @Nullable Long readyNanos;
+
+    private volatile long progressNanos;
+    private volatile boolean isOver;
+
+    Takeover(Services services, String domain, Lease.Holder holder) {
+        this.services = services;
+        this.domain = domain;
+        this.holder = holder;
+        this.successor = BridgeInstances.idOf(holder.session());
+    }
+
+    boolean isOf(Lease.Holder other) {
+        return holder.session().equals(other.session());
+    }
+
+    void start() {
+        services.timers().after(Duration.ZERO, this::runRound);
+    }
+
+    void stop() {
+        isOver = true;
+    }
+
+    /** Thread-safe. */
+    void onChanged(Jid call) {
+        if (!isOver) {
+            unfinished.add(call);
+        }
+    }
+
+    boolean hasTimedOut() {
+        return Handover.hasTimedOut(holder.since(), services.timers().now());
+    }
+
+    boolean hasBeenReadyFor(Duration time) {
+        Long since = readyNanos;
+        return since != null && services.timers().nanos() - since >= time.toNanos();
+    }
+
+    private void runRound() {
+        if (!isOver) {
+            try {
+                isOver = !advance();
+                services.routing().advanceQueues();
+            } finally {
+                services.timers().after(Handover.ROUND_INTERVAL, this::runRound);
+            }
+        }
+    }
+
+    /** Returns whether another round must follow. */
+    private boolean advance() {
+        BridgeInstances instances = services.instances();
+        if (!instances.isOrdered(domain) || !instances.holder(domain).equals(successor)) {
+            return false;
+        }
+        ComponentConnectionEntry connection = instances.connection(domain);
+        if (connection == null
+                || instances.isStarting(domain)
+                || !services.cluster().serving()) {
+            readyNanos = null;
+        } else if (readyNanos == null) {
+            progressNanos = services.timers().nanos();
+            readyNanos = progressNanos;
+        }
+        boolean hasChanged = !unfinished.isEmpty();
+        if (hasTimedOut() && replayedOver == null && isComplete()) {
+            return false;
+        }
+        if (connection != null && connection.node().equals(services.cluster().self())) {
+            replay(connection);
+        } else {
+            replayedOver = null;
+            unfinished.clear();
+        }
+        if (!hasReported && (hasChanged || replayedOver != null)) {
+            observeProgress();
+        }
+        return !(hasTimedOut() && unfinished.isEmpty() && isComplete());
+    }
+
+    private boolean isComplete() {
+        return services.records().all(domain).stream()
+                .allMatch(call -> call.isOpenAt(successor)
+                        && call.seats().stream().noneMatch(seat -> seat.isAwaitedBy(successor)));
+    }
+
+    private void replay(ComponentConnectionEntry connection) {
+        if (!connection.equals(replayedOver)) {
+            // What was sent over the previous connection may have been lost with it.
+            replayedOver = connection;
+            replays.clear();
+            services.records().all(domain).forEach(call -> unfinished.add(call.call));
+        }
+        int limit = replays.size() + MAX_NEW_CALLS_PER_ROUND;
+        for (Jid call : new HashSet<>(unfinished)) {
+            if (replays.containsKey(call) || replays.size() < limit) {
+                unfinished.remove(call);
+                if (replays.computeIfAbsent(call, first -> new CallReplay(services, this, connection, call))
+                        .advance()) {
+                    unfinished.add(call);
+                }
+            }
+        }
+    }
+
+    private void observeProgress() {
+        HandoverReport report = HandoverReport.of(services.cluster().tables(), domain, holder);
+        if (report.waiting() < fewestWaiting) {
+            fewestWaiting = report.waiting();
+            progressNanos = services.timers().nanos();
+        }
+        hasReported = report.waiting() == 0;
+        if (!hasReported || replayedOver == null || report.total() == 0) {
+            return;
+        }
+        String name = holder.instance().name();
+        if (report.hasTakenAllBack()) {
+            LOG.info("instance={} has taken over the calls of {}; {}", name, domain, report.summary());
+        } else {
+            LOG.warn(
+                    "instance={} has not taken over all calls of {}; {}; check the log of its program",
+                    name,
+                    domain,
+                    report.summary());
+        }
+    }
+
+    /**
+     * Decides about the oldest stanza of a queue. Later stanzas wait behind it, so a call that makes no progress has its stanzas refused.
+     * Thread-safe.
+     */
+    Verdict admit(Stanza stanza, Jid from, Jid call) {
+        CallRecord record = isOver ? null : services.records().findWithoutSeats(call);
+        if (record == null) {
+            return Verdict.SEND;
+        }
+        Seat seat = services.records().findSeat(call, from);
+        boolean isOpen = record.isOpenAt(successor);
+        boolean isAwaited = seat != null && seat.isAwaitedBy(successor);
+        if (isOpen && !isAwaited && (seat == null || !seat.hasHigherRole())) {
+            return Verdict.SEND;
+        }
+        boolean isOffered = seat != null && seat.isPresent() && (!isAwaited || seat.offeredTo.equals(successor));
+        if (readyNanos == null
+                || services.timers().nanos() - progressNanos < MAX_DELAY.toNanos()
+                || (isAwaited && !isOffered && services.joins().isInTransit(call, from))) {
+            return Verdict.WAIT;
+        }
+        if (stanza instanceof Presence presence && presence.isAvailability()) {
+            if (presence.type() == Presence.Type.UNAVAILABLE) {
+                // The first participant's departure would destroy the room that is being restored.
+                return isOffered && !isAwaited && !isOpen ? Verdict.WAIT : Verdict.SEND;
+            }
+            if (isOffered || isAwaited) {
+                return isOffered ? Verdict.SEND : Verdict.DISCARD;
+            }
+        }
+        return isOpen && isOffered && isAwaited ? Verdict.SEND : Verdict.REFUSE;
+    }
+}
