@@ -251,7 +251,7 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         String wait = request.option("--wait");
         Duration timeout = wait == null ? SWITCH_TIMEOUT : TimeArgument.parseDuration(wait, MAX_SWITCH_TIMEOUT);
         String target = new InstanceSwitch(leases, timers, this, address).run(request.option("--to"), timeout, request);
-        return Confirmation.of(target + " is now the active instance of " + address);
+        return new HandoverConfirmation(cluster.tables(), leases).await(request, address, target);
     }
 
     private Confirmation retireStandby(ConsoleRequest request) throws ConsoleException {
