@@ -204,7 +204,7 @@ final class TestComponent implements AutoCloseable {
         return new Received(name, type, from, to, id, firstChild, text.toString());
     }
 
-    private static String digest(String text) {
+    static String digest(String text) {
         try {
             return HexFormat.of()
                     .formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8)));
