@@ -78,6 +78,30 @@ final class LauncherArgumentsTest {
         assertEquals("TurnMain|--config|x", runs("--config", "x", "turn"));
     }
 
+    /** Uses the real Java, which would choose the serial collector on one processor, and refuses contradictory options. */
+    @ParameterizedTest
+    @CsvSource({
+        "TRESTLE_JAVA_OPTS, -XX:+UseStringDeduplication -XX:MaxGCPauseMillis=100, G1",
+        "TRESTLE_JAVA_OPTS, -XX:+UseContainerSupport -XX:+DisableExplicitGC, G1",
+        "TRESTLE_JAVA_OPTS, -XX:+UseGCOverheadLimit, G1",
+        "TRESTLE_JAVA_OPTS, -XX:MinHeapFreeRatio=40, G1",
+        "TRESTLE_JAVA_OPTS, -XX:MaxHeapFreeRatio=10, G1",
+        "TRESTLE_JAVA_OPTS, -Xminf0.4, G1",
+        "TRESTLE_JAVA_OPTS, -XX:MinHeapSize=128m, G1",
+        "TRESTLE_JAVA_OPTS, -XX:+UseParallelGC, Parallel",
+        "JDK_JAVA_OPTIONS, \"-XX:+UseParallelGC\", Parallel",
+        "JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, Serial",
+        "_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel"
+    })
+    void aNodeKeepsItsCollectorUnlessTheOperatorSelectsAnother(String variable, String options, String collector)
+            throws Exception {
+        environment.put("JAVA_HOME", System.getProperty("java.home"));
+        environment.put(variable, options);
+        environment.merge("TRESTLE_JAVA_OPTS", " -XX:ActiveProcessorCount=1 -Xlog:gc -version", String::concat);
+        List<String> output = javaArguments("run");
+        assertTrue(output.stream().anyMatch(line -> line.endsWith("Using " + collector)), output::toString);
+    }
+
     @ParameterizedTest
     @CsvSource({"AOTCache, node.aot", "SharedArchiveFile, classes.jsa"})
     void aNodeUsesOnlyACacheThatItsJavaAndLibrariesHaveCreated(String option, String file) throws Exception {
@@ -109,6 +133,7 @@ final class LauncherArgumentsTest {
         "TRESTLE_JAVA_OPTS, '', true",
         "TRESTLE_JAVA_OPTS, -Xmx8g, true",
         "TRESTLE_JAVA_OPTS, -XX:MaxRAMPercentage=40, true",
+        "TRESTLE_JAVA_OPTS, -XX:+UseG1GC -XX:+PrintTenuringDistribution -Dplace=/srv/NewSize-Xmn, true",
         "TRESTLE_JAVA_OPTS, -XX:+UseShenandoahGC, false",
         "TRESTLE_JAVA_OPTS, -XX:MinHeapFreeRatio=10, false",
         "JDK_JAVA_OPTIONS, -Xmx1g -XX:MaxTenuringThreshold=4, false",
