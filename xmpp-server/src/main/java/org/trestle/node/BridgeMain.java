@@ -1,6 +1,5 @@
 package org.trestle.node;
 
-import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,10 +38,7 @@ public final class BridgeMain {
     private BridgeMain() {}
 
     public static void main(String[] arguments) {
-        System.exit(Programs.runOrFail(() -> run(
-                Programs.decodeArguments(arguments),
-                Programs.utf8(FileDescriptor.out),
-                Programs.utf8(FileDescriptor.err))));
+        Programs.runAndExit(arguments, BridgeMain::run);
     }
 
     static int run(List<String> arguments, PrintStream out, PrintStream err) {
@@ -88,14 +84,11 @@ public final class BridgeMain {
 
     private static void serve(BridgeService bridge) throws InterruptedException {
         CountDownLatch stopped = new CountDownLatch(1);
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(
-                        () -> {
-                            bridge.close();
-                            log.info("stopped");
-                            stopped.countDown();
-                        },
-                        "stop"));
+        Programs.onStop(() -> {
+            bridge.close();
+            log.info("stopped");
+            stopped.countDown();
+        });
         bridge.start().thenRunAsync(SystemdNotifier::ready, BoundedExecutors.create("systemd-notify", 1, 1));
         stopped.await();
     }

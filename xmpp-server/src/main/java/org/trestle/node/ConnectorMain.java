@@ -1,6 +1,5 @@
 package org.trestle.node;
 
-import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,10 +53,7 @@ public final class ConnectorMain {
     }
 
     public static void main(String[] arguments) {
-        System.exit(Programs.runOrFail(() -> run(
-                Programs.decodeArguments(arguments),
-                Programs.utf8(FileDescriptor.out),
-                Programs.utf8(FileDescriptor.err))));
+        Programs.runAndExit(arguments, ConnectorMain::run);
     }
 
     static int run(List<String> arguments, PrintStream out, PrintStream err) {
@@ -116,14 +112,11 @@ public final class ConnectorMain {
         SighupHandler.install(this::reload);
         connector.start();
         CountDownLatch stopped = new CountDownLatch(1);
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(
-                        () -> {
-                            connector.close();
-                            log.info("stopped");
-                            stopped.countDown();
-                        },
-                        "stop"));
+        Programs.onStop(() -> {
+            connector.close();
+            log.info("stopped");
+            stopped.countDown();
+        });
         SystemdNotifier.ready();
         while (!stopped.await(UPGRADE_CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
             checkForUpgrade();

@@ -1,6 +1,5 @@
 package org.trestle.node;
 
-import java.io.FileDescriptor;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -75,10 +74,7 @@ public final class EdgeMain {
     private EdgeMain() {}
 
     public static void main(String[] words) {
-        System.exit(Programs.runOrFail(() -> run(
-                Programs.decodeArguments(words),
-                Programs.utf8(FileDescriptor.out),
-                Programs.utf8(FileDescriptor.err))));
+        Programs.runAndExit(words, EdgeMain::run);
     }
 
     static int run(List<String> words, PrintStream out, PrintStream err) {
@@ -138,7 +134,7 @@ public final class EdgeMain {
             NativeLibraryDirectory.choose(directory.path());
             try (EdgeProxyServer edge =
                     EdgeProxyServer.start(options.edge(), options.turn(), CertificateValidator.of(options.node()))) {
-                Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(stopping, stopped), "stop"));
+                Programs.onStop(() -> stop(stopping, stopped));
                 SystemdNotifier.ready();
                 FileChangeDetector files =
                         new FileChangeDetector(() -> options.turn().tls().files());

@@ -1,6 +1,5 @@
 package org.trestle.node;
 
-import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
@@ -40,10 +39,7 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] words) {
-        System.exit(Programs.runOrFail(() -> run(
-                Programs.decodeArguments(words),
-                Programs.utf8(FileDescriptor.out),
-                Programs.utf8(FileDescriptor.err))));
+        Programs.runAndExit(words, Main::run);
     }
 
     static int run(List<String> words, PrintStream out, PrintStream err) {
@@ -94,7 +90,7 @@ public final class Main {
         try {
             Node node = Node.start(config);
             running.set(node);
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, stopped), "stop"));
+            Programs.onStop(() -> stop(node, stopped));
             reportStart(node.startup());
             stopped.await();
             return 0;

@@ -1,6 +1,5 @@
 package org.trestle.node;
 
-import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -73,10 +72,7 @@ public final class TurnMain {
     private TurnMain() {}
 
     public static void main(String[] arguments) {
-        System.exit(Programs.runOrFail(() -> run(
-                Programs.decodeArguments(arguments),
-                Programs.utf8(FileDescriptor.out),
-                Programs.utf8(FileDescriptor.err))));
+        Programs.runAndExit(arguments, TurnMain::run);
     }
 
     static int run(List<String> arguments, PrintStream out, PrintStream err) {
@@ -141,15 +137,12 @@ public final class TurnMain {
         EmbeddedTurnRelay relay = start(config, plan, keys);
         network.onPoll(now -> addresses.follow(relay, request(config, now), now, UnaryOperator.identity()));
         CountDownLatch stopped = new CountDownLatch(1);
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(
-                        () -> {
-                            network.close();
-                            relay.stop("the relay stops").whenComplete((done, failed) -> stopped.countDown());
-                            awaitQuietly(stopped);
-                            log.info("stopped");
-                        },
-                        "stop"));
+        Programs.onStop(() -> {
+            network.close();
+            relay.stop("the relay stops").whenComplete((done, failed) -> stopped.countDown());
+            awaitQuietly(stopped);
+            log.info("stopped");
+        });
         log.info(
                 "READY TURN relay on {} port {}{}",
                 relay.plan().listenSpecs(),

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.log.LogOutputs;
 import org.trestle.base.time.Backoff;
 import org.trestle.runtime.settings.LocalSyslogSettings.Server;
 
@@ -19,17 +20,19 @@ import org.trestle.runtime.settings.LocalSyslogSettings.Server;
  * queue are counted and dropped. While the server is unreachable, the sender retries, and logs the outage only after it
  * ends.
  */
-final class SyslogSender implements AutoCloseable {
+final class SyslogSender implements LogOutputs.Output, AutoCloseable {
     static final int MAX_QUEUED_LINES = 1000;
 
     private static final Logger log = LoggerFactory.getLogger(SyslogSender.class);
     private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
-    /** How long a stopping node waits for its last lines to be sent. */
-    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final Server server;
     private final BlockingQueue<byte[]> queued = new ArrayBlockingQueue<>(MAX_QUEUED_LINES);
     private final AtomicLong lost = new AtomicLong();
+    /** The lines that are queued or being sent. */
+    private final AtomicLong pending = new AtomicLong();
+
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread thread;
     private volatile boolean closing;
@@ -40,6 +43,7 @@ final class SyslogSender implements AutoCloseable {
         this.server = server;
         thread = new Thread(this::run, "syslog " + server);
         thread.setDaemon(true);
+        LogOutputs.register(this);
         thread.start();
     }
 
@@ -49,9 +53,18 @@ final class SyslogSender implements AutoCloseable {
 
     /** Queues a line. Thread-safe and non-blocking. */
     void enqueue(byte[] line) {
+        pending.incrementAndGet();
         if (!queued.offer(line)) {
+            pending.decrementAndGet();
             lost.incrementAndGet();
+            LogOutputs.countDroppedLine();
         }
+    }
+
+    /** An exit does not wait for a server that is known to be unreachable. */
+    @Override
+    public boolean hasPendingLines() {
+        return failure == null && pending.get() > 0;
     }
 
     /** Returns why the server is unreachable, or null if no failure is known. */
@@ -67,14 +80,16 @@ final class SyslogSender implements AutoCloseable {
     private void run() {
         try {
             while (!closing || !queued.isEmpty()) {
-                byte[] line = queued.poll(FLUSH_TIMEOUT.toMillis() / 10, TimeUnit.MILLISECONDS);
+                byte[] line = queued.poll(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
                 if (line != null) {
                     deliver(line);
+                    pending.decrementAndGet();
                 }
             }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         } finally {
+            LogOutputs.unregister(this);
             disconnect();
         }
     }
@@ -86,6 +101,9 @@ final class SyslogSender implements AutoCloseable {
                 if (failure != null) {
                     failure = null;
                     log.info("the syslog server {} is reachable again; lines lost: {}", server, lost.getAndSet(0));
+                } else if (lost.get() > 0 && queued.isEmpty()) {
+                    log.warn(
+                            "the syslog server {} did not read fast enough; lines lost: {}", server, lost.getAndSet(0));
                 }
                 return;
             } catch (IOException failed) {
@@ -123,7 +141,7 @@ final class SyslogSender implements AutoCloseable {
         closing = true;
         try {
             if (failure == null) {
-                thread.join(FLUSH_TIMEOUT.toMillis());
+                thread.join(LogOutputs.FLUSH_TIMEOUT.toMillis());
             }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();

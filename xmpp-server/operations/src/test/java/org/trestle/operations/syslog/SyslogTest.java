@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
+import org.trestle.base.log.LogOutputs;
 import org.trestle.net.ServerIdentity;
 import org.trestle.runtime.logs.LogBuffer;
 import org.trestle.runtime.logs.LogLine;
@@ -136,6 +137,7 @@ final class SyslogTest {
             port = server.port();
         }
         send(Transport.TCP, port, null);
+        long droppedBefore = LogOutputs.droppedLines();
         for (int i = 0; i < SyslogSender.MAX_QUEUED_LINES + 500; i++) {
             logLine("line " + i);
         }
@@ -143,6 +145,7 @@ final class SyslogTest {
         assertEquals("127.0.0.1:" + port + " tcp", alarm.about());
         assertTrue(alarm.description().contains("Connection refused"), alarm.description());
         assertTrue(syslog.senders().get(0).lost() >= 499);
+        assertEquals(syslog.senders().get(0).lost(), LogOutputs.droppedLines() - droppedBefore);
         try (SyslogServer server = SyslogServer.on(port)) {
             assertTrue(next(server).endsWith("line 0"));
             assertTrue(next(server).endsWith("line 1"));

@@ -1,5 +1,6 @@
 package org.trestle.runtime.process;
 
+import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -8,11 +9,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.log.LogOutputs;
 import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.logs.Logs;
 import org.trestle.runtime.shell.Utf8Input;
 
 /** The parts that all entry points share: arguments, standard streams and the exit code. */
@@ -48,6 +54,52 @@ public final class Programs {
             }
             return new Arguments(config, data);
         }
+    }
+
+    /** A program that serves until it is stopped. */
+    @FunctionalInterface
+    public interface Service {
+        /**
+         * Returns the exit code.
+         *
+         * @param err receives the reason for a failure, which is printed after this method has returned
+         */
+        int run(List<String> arguments, PrintStream out, PrintStream err);
+    }
+
+    /** Runs a service and ends the process. Neither its log nor its exit depends on the readers of its output. */
+    public static void runAndExit(String[] words, Service service) {
+        Logs.queueOutput();
+        onStop(() -> {}); // A signal can arrive before the service has registered its own task.
+        ByteArrayOutputStream reason = new ByteArrayOutputStream();
+        int exitCode = runOrFail(() -> service.run(
+                decodeArguments(words),
+                utf8(FileDescriptor.out),
+                new PrintStream(reason, true, StandardCharsets.UTF_8)));
+        if (reason.size() > 0) {
+            LogOutputs.flush(); // The reason must be the last line.
+            CompletableFuture.runAsync(
+                            () -> utf8(FileDescriptor.err).writeBytes(reason.toByteArray()),
+                            BoundedExecutors.create("exit-message", 1, 1))
+                    .completeOnTimeout(null, LogOutputs.FLUSH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        }
+        System.exit(exitCode);
+    }
+
+    /** Runs a task when the process ends, and then flushes the log. Shutdown hooks run concurrently, so each one must flush. */
+    public static void onStop(Runnable task) {
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(
+                        () -> {
+                            try {
+                                task.run();
+                            } catch (RuntimeException | Error internalError) {
+                                log.error("the graceful shutdown failed because of an internal error", internalError);
+                            }
+                            LogOutputs.flush();
+                        },
+                        "stop"));
     }
 
     /**

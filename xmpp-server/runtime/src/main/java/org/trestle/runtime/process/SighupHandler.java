@@ -1,13 +1,10 @@
 package org.trestle.runtime.process;
 
-import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.core.Appender;
-import ch.qos.logback.core.FileAppender;
-import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.runtime.logs.Logs;
 
 /**
  * Handles SIGHUP by reloading files that may have changed and reopening the log files. certbot, logrotate and
@@ -22,7 +19,7 @@ public final class SighupHandler {
     public static void install(Runnable task) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (method.getName().equals("handle")) {
-                reopen();
+                Logs.reopenFiles();
                 task.run();
                 return null;
             }
@@ -45,26 +42,6 @@ public final class SighupHandler {
             }
         } catch (ReflectiveOperationException | RuntimeException unknown) {
             log.warn("cannot handle SIGHUP; certificates are still reloaded when they change: {}", unknown.toString());
-        }
-    }
-
-    /** Reopens the log files, so that rotated files are no longer written to. */
-    static void reopen() {
-        if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
-            return;
-        }
-        for (ch.qos.logback.classic.Logger logger : context.getLoggerList()) {
-            logger.iteratorForAppenders().forEachRemaining(SighupHandler::reopen);
-        }
-    }
-
-    private static void reopen(Appender<?> appender) {
-        if (appender instanceof FileAppender<?> file && file.isStarted()) {
-            try {
-                file.openFile(file.getFile());
-            } catch (IOException unwritable) {
-                log.warn("cannot reopen the log file {}: {}", file.getFile(), unwritable.getMessage());
-            }
         }
     }
 }
