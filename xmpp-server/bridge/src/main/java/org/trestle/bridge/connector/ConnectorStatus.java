@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.ToDoubleFunction;
+import org.trestle.base.log.LogOutputs;
 import org.trestle.bridge.http.PlainHttpEndpoint;
 import org.trestle.bridge.link.FailoverLink;
 import org.trestle.protocol.connector.ProgramState;
@@ -72,6 +73,8 @@ record ConnectorStatus(List<Stream> streams, boolean restartPending, boolean rel
     private String metrics() {
         return gauge("restart_pending", "1 if another version than the running one is installed.", restartPending)
                 + gauge("reload_failed", "1 if the last reload was refused.", reloadFailed)
+                + header("log_dropped", "Log lines dropped because the output was blocked or too slow.")
+                + "connector_log_dropped " + LogOutputs.droppedLines() + "\n"
                 + byPeer("streams", "Local streams.", each -> 1, Double::sum)
                 + byPeer(
                         "streams_disconnected",

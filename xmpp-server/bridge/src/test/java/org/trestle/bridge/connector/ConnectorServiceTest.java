@@ -295,6 +295,7 @@ final class ConnectorServiceTest {
                 "/metrics",
                 "\nconnector_failovers{peer=\"cb1.example.com\"} 1.0\n",
                 "\nconnector_streams_disconnected{peer=\"cb1.example.com\"} 0.0\n",
+                "\nconnector_log_dropped ",
                 "\nconnector_restart_pending 1\n");
     }
 
