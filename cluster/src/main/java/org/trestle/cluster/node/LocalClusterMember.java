@@ -271,17 +271,26 @@ final class LocalClusterMember {
                     transport.addresses(
                             addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));
                     RaftSuspension raftSuspension = new RaftSuspension();
-                    return components
-                            .engine()
-                            .open(
-                                    identity.node(),
-                                    directories.current.resolve("log"),
-                                    start,
-                                    new SuspendableTransport(
-                                            transport, () -> raftSuspension.isOn() || guard.blocksRaft()),
-                                    components.state(),
-                                    components.settings().tuning(),
-                                    components.timers().on(components.links().control()))
+                    // The port opens on an event loop, which must not wait for the disk.
+                    return CompletableFuture.supplyAsync(
+                                    () -> components
+                                            .engine()
+                                            .open(
+                                                    identity.node(),
+                                                    directories.current.resolve("log"),
+                                                    start,
+                                                    new SuspendableTransport(
+                                                            transport,
+                                                            () -> raftSuspension.isOn() || guard.blocksRaft()),
+                                                    components.state(),
+                                                    components.settings().tuning(),
+                                                    components
+                                                            .timers()
+                                                            .on(components
+                                                                    .links()
+                                                                    .control())),
+                                    components.files())
+                            .thenCompose(opening -> opening)
                             .thenApply(log -> new LocalClusterMember(
                                     components,
                                     identity,

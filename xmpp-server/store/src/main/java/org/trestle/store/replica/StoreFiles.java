@@ -239,6 +239,10 @@ final class StoreFiles {
         }
     }
 
+    boolean isOnDisk() {
+        return directory != null;
+    }
+
     /** Returns the free space of the store's file system in bytes. */
     long freeBytes() {
         if (directory == null) {

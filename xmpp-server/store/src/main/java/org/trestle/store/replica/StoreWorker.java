@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
@@ -14,6 +15,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
@@ -81,6 +83,7 @@ final class StoreWorker {
             CompletableFuture<T> result) {}
 
     private final StoreFiles files;
+    private final Executor diskChecker = BoundedExecutors.create("store-disk-check", 1, 1);
     private final LocalStoreReplica copy;
     private final LongAdder operations = new LongAdder();
     private final ReentrantLock lock = new ReentrantLock();
@@ -151,14 +154,20 @@ final class StoreWorker {
     }
 
     /**
-     * Updates the free disk space in the health report, at the cost of one system call. Does nothing once the store's
-     * thread has started, because that thread then keeps the value up to date.
+     * Updates the free disk space in the health report soon, without blocking. Does nothing once the store's thread has
+     * started, because that thread then keeps the value up to date.
      */
     void checkDisk() {
+        if (files.isOnDisk()) {
+            BoundedExecutors.supply(diskChecker, files::freeBytes).thenAccept(this::recordFreeBytes);
+        }
+    }
+
+    private void recordFreeBytes(long free) {
         lock.lock();
         try {
             if (thread == null) {
-                health = copy.health(files.freeBytes());
+                health = copy.health(free);
             }
         } finally {
             lock.unlock();
