@@ -42,7 +42,8 @@ final class AcmeIT {
         int http = web + 1;
         Pebble pebble = closing.add(new Pebble(folder, http + 1));
         TestCluster cluster =
-                closing.add(TestCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.RESTORE_SIGHUP));
+                closing.add(TestCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.RESTORE_SIGHUP)
+                        .withCheapJava());
         NodeProcess asked = cluster.node(3);
         // The other challenge type is directed to a closed port, so it cannot be the one that validates the domain.
         boolean byHttp = challenge.equals("http-01");

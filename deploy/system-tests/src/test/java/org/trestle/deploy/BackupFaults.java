@@ -130,7 +130,7 @@ final class BackupFaults {
         List<List<String>> before = archives(node, writers);
         backup(node, "snapshot", "night.bak");
         List<List<String>> after = archives(node, writers);
-        try (TestCluster restored = TestCluster.onLoopback()) {
+        try (TestCluster restored = TestCluster.onLoopback().withCheapJava()) {
             for (NodeProcess each : restored.nodes()) {
                 each.start();
             }

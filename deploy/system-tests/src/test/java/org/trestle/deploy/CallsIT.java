@@ -51,7 +51,7 @@ final class CallsIT {
         PageScript.need();
         CallRecord record = new CallRecord();
         Path noted = directory.resolve("noted");
-        try (TestCluster cluster = TestCluster.onLoopback()) {
+        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
             if (MEASURED != null) {
                 cluster.nodes().forEach(node -> node.configure(USUAL_TIMING));
             }

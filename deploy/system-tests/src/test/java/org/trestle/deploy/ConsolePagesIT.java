@@ -41,7 +41,7 @@ final class ConsolePagesIT {
         createCertificate("users", "example.net", "chat.example.net");
         createCertificate("sales", "example.org", "chat.example.org");
         List<TestClient> alice = new ArrayList<>();
-        try (TestCluster cluster = TestCluster.onLoopback()) {
+        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
             NodeProcess node = start(cluster);
             String secret =
                     node.command("xmpp", "callbridge", "add", "cb1").replaceFirst("(?s).*Secret +: (\\S+).*", "$1");

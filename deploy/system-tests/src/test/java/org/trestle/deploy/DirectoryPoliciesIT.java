@@ -36,7 +36,7 @@ final class DirectoryPoliciesIT {
 
     @BeforeEach
     void startNode() throws IOException {
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.configure("trestle.clients.plain-on-loopback = true");
         node.start();

@@ -31,7 +31,7 @@ final class DoctorIT {
     @BeforeEach
     void start() throws IOException {
         zone = closing.add(new ZoneServer());
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         cluster.form();
         for (NodeProcess node : cluster.nodes()) {
             node.command("dns", "add", "forwardzone", ".", zone.address());

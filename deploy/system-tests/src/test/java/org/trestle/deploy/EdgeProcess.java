@@ -65,7 +65,7 @@ final class EdgeProcess implements AutoCloseable {
         Path log = config.resolveSibling("edge.log");
         ProcessBuilder builder =
                 new ProcessBuilder(program(distribution), "edge", "run", "--config", config.toString());
-        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.JAVA);
+        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.CHEAP_JAVA);
         process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         Await.untilTrue(
                 Await.TIMEOUT,

@@ -48,7 +48,7 @@ final class FileTransferIT {
     @BeforeAll
     void start() throws Exception {
         new Random(363).nextBytes(content);
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         closing.add(cluster);
         cluster.form();
         cluster.addUser("ann", PASSWORD);

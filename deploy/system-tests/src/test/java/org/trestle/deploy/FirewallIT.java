@@ -37,12 +37,13 @@ final class FirewallIT {
         }
         time = closing.add(new FakeTime());
         cluster = closing.add(TestCluster.of(
-                5222,
-                network::address,
-                node -> Stream.concat(
-                                network.wrapper(node).stream(),
-                                (node == WRONG ? time.wrapper() : List.<String>of()).stream())
-                        .toList()));
+                        5222,
+                        network::address,
+                        node -> Stream.concat(
+                                        network.wrapper(node).stream(),
+                                        (node == WRONG ? time.wrapper() : List.<String>of()).stream())
+                                .toList())
+                .withCheapJava());
         cluster.form();
         ZoneServer zone = closing.add(new ZoneServer(network.address(254)));
         for (NodeProcess node : cluster.nodes()) {

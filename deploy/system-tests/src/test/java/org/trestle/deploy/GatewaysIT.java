@@ -46,7 +46,7 @@ final class GatewaysIT {
     @BeforeAll
     @Timeout(200)
     void start() throws IOException {
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.start();
         node.awaitConsole();

@@ -206,7 +206,7 @@ final class HostAddressesIT {
         List<String> command = new ArrayList<>(network.wrapper(2));
         command.addAll(List.of(
                 "env",
-                "TRESTLE_JAVA_OPTS=" + NodeProcess.JAVA + " " + resolverOptions(),
+                "TRESTLE_JAVA_OPTS=" + NodeProcess.CHEAP_JAVA + " " + resolverOptions(),
                 NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
                 "edge"));
         command.addAll(List.of(words));

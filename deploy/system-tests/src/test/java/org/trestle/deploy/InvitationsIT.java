@@ -34,7 +34,7 @@ final class InvitationsIT {
 
     @BeforeAll
     void start() throws IOException {
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.configure("trestle.clients.plain-on-loopback = true");
         node.start();

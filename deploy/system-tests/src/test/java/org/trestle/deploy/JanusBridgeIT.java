@@ -57,7 +57,8 @@ final class JanusBridgeIT {
         }
         String options = "trestle.bridge { media = janus, janus = \"" + program + "\" }";
         try (IsolatedHost host = new IsolatedHost();
-                TestCluster cluster = TestCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())) {
+                TestCluster cluster = TestCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())
+                        .withCheapJava()) {
             cluster.node(1).start();
             cluster.node(1).awaitConsole();
             cluster.node(1).command("xmpp", "domain", TestCluster.DOMAIN);

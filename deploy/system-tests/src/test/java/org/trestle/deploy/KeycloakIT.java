@@ -26,7 +26,7 @@ final class KeycloakIT {
     void peopleSignInSurviveAFaultOfTheProviderAndLoseAccessWhenTheyLeave(@TempDir Path directory) throws Exception {
         Programs.need("openssl", "curl", "tar");
         try (Keycloak keycloak = new Keycloak(directory);
-                TestCluster cluster = TestCluster.onLoopback()) {
+                TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             String origin = "https://" + node.address() + ":" + node.sharedPort();
             keycloak.createRealm(origin + "/sso/callback", PEOPLE);

@@ -58,7 +58,8 @@ final class KubernetesIT {
         image = "localhost/trestle:" + version;
         folder = temporary;
         kubernetes = closing.add(new Kubernetes(Files.createDirectory(folder.resolve("state")), layout));
-        Files.writeString(folder.resolve("values.yaml"), """
+        Files.writeString(
+                folder.resolve("values.yaml"), """
     domain: %s
     image: %s
     cpu: 100m
@@ -68,7 +69,7 @@ final class KubernetesIT {
     podSecurityContext: {runAsUser: 1000680000, fsGroup: 1000680000}
     # All pods share the cores of one host, which can pause them for seconds.
     configuration: "trestle.cluster { election = 2 s, lease = 10 s, submit = 30 s }"
-    """.formatted(TestCluster.DOMAIN, image, NodeProcess.JAVA));
+    """.formatted(TestCluster.DOMAIN, image, NodeProcess.CHEAP_JAVA));
 
         helm();
         awaitMembers(3);

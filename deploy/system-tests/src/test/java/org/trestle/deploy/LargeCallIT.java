@@ -42,7 +42,8 @@ final class LargeCallIT {
         PageScript.need();
         Programs.need("janus");
         try (IsolatedHost host = new IsolatedHost();
-                TestCluster cluster = TestCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())) {
+                TestCluster cluster = TestCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())
+                        .withCheapJava()) {
             if ("default".equals(System.getProperty("trestle.timing"))) {
                 cluster.nodes().forEach(node -> node.configure(DEFAULT_TIMING));
             }

@@ -35,7 +35,7 @@ final class LdapIT {
     @Timeout(300)
     void usersComeFromOpenLdap(@TempDir Path directory) throws Exception {
         Programs.need("slapd", "ldapmodify", "openssl");
-        try (TestCluster cluster = TestCluster.onLoopback();
+        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava();
                 Slapd slapd = new Slapd(directory)) {
             NodeProcess node = cluster.node(1);
             node.start();

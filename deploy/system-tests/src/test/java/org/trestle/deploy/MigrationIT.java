@@ -58,7 +58,7 @@ final class MigrationIT {
 
     @BeforeAll
     static void start() throws IOException {
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.start();
         node.awaitConsole();

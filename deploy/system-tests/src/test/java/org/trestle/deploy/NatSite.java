@@ -32,7 +32,8 @@ final class NatSite implements AutoCloseable {
         }
         boolean isComplete = false;
         try {
-            cluster = resources.add(TestCluster.of(5222, network::privateAddress, network::onHost));
+            cluster = resources.add(TestCluster.of(5222, network::privateAddress, network::onHost)
+                    .withCheapJava());
             internalZone = resources.add(new ZoneServer(network.testAddressInside()));
             publicZone = resources.add(new ZoneServer(network.testAddressOutside()));
             start();
@@ -136,7 +137,7 @@ final class NatSite implements AutoCloseable {
         Path log = config.resolveSibling("edge.log");
         ProcessBuilder builder =
                 new ProcessBuilder(edge).redirectErrorStream(true).redirectOutput(log.toFile());
-        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.JAVA);
+        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.CHEAP_JAVA);
         Process process = builder.start();
         resources.add(() -> process.destroyForcibly().waitFor());
         Await.untilTrue(

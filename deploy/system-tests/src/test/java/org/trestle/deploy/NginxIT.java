@@ -86,10 +86,10 @@ final class NginxIT {
         try {
             Namespaces opened = closing.add(Namespaces.open());
             network = opened;
-            return TestCluster.of(5222, opened::address, opened::wrapper);
+            return TestCluster.of(5222, opened::address, opened::wrapper).withCheapJava();
         } catch (IOException notPermitted) {
             System.out.println("the nodes run on loopback, without network namespaces: " + notPermitted.getMessage());
-            return TestCluster.onLoopback();
+            return TestCluster.onLoopback().withCheapJava();
         }
     }
 

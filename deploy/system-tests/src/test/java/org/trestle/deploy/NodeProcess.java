@@ -40,8 +40,11 @@ public final class NodeProcess {
     /** A command prefix that restores the handling of SIGHUP, which a process would inherit as ignored under nohup. */
     static final List<String> RESTORE_SIGHUP = List.of("env", "--default-signal=HUP");
 
-    /** A node that runs for a minute gains nothing from the optimizing compiler, which would double its CPU usage. */
-    public static final String JAVA = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+    /** Limits only the heap, so that the launcher's collector and compilers apply. */
+    public static final String SHIPPED_JAVA = "-Xmx192m";
+
+    /** Halves the CPU time of a short test. It is not for tests of failover or load, or for a published figure. */
+    public static final String CHEAP_JAVA = SHIPPED_JAVA + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
 
     public static final Path DISTRIBUTION =
             prepared(Path.of(System.getProperty("trestle.distribution", "target/trestle"))
@@ -64,7 +67,7 @@ public final class NodeProcess {
     private volatile @Nullable Process process;
     private volatile Path distribution = DISTRIBUTION;
     private volatile String more = "";
-    private volatile String java = JAVA;
+    private volatile String java = SHIPPED_JAVA;
     private volatile String timeouts = "cluster { election = 2 s, lease = 10 s, submit = 30 s }";
     private volatile boolean isWitness;
     private volatile boolean listensOnAllAddresses;
@@ -169,6 +172,12 @@ public final class NodeProcess {
 
     boolean isWitness() {
         return isWitness;
+    }
+
+    /** Uses {@link #CHEAP_JAVA} in place of all earlier JVM options, from the next start. */
+    NodeProcess withCheapJava() {
+        java = CHEAP_JAVA;
+        return this;
     }
 
     /** Adds JVM options, from the next start. */

@@ -23,7 +23,7 @@ final class PagesIT {
     @BeforeEach
     void programs() throws IOException {
         PageScript.need();
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
     }
 
     @AfterEach

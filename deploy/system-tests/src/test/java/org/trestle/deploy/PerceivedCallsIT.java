@@ -46,7 +46,8 @@ final class PerceivedCallsIT {
                 + "; ip address add 10.78.0.1/24 dev guest; ip link set guest up");
         guest.run("ip link delete lan; ip address add 10.78.0.10/24 dev uplink; ip link set uplink up;"
                 + " ip route add default via 10.78.0.1");
-        cluster = TestCluster.of(15_000, i -> "10.77.0." + i, i -> server.wrapper());
+        cluster = TestCluster.of(15_000, i -> "10.77.0." + i, i -> server.wrapper())
+                .withCheapJava();
         if ("default".equals(System.getProperty("trestle.timing"))) {
             cluster.nodes().forEach(node -> node.configure(DEFAULT_TIMING));
         }

@@ -30,7 +30,7 @@ final class PostgresIT {
     @Test
     void shipsExistingAndNewMessagesAcrossAnOutage() throws Exception {
         try (PostgresServer database = new PostgresServer();
-                TestCluster cluster = TestCluster.onLoopback()) {
+                TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             node.start();
             node.awaitConsole();

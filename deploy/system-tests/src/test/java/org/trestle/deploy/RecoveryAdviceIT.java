@@ -18,7 +18,7 @@ final class RecoveryAdviceIT {
 
     @Test
     void theAdviceOfEachAlarmRepairsTheClusterWithoutALoss() throws Exception {
-        try (TestCluster formed = TestCluster.onLoopback()) {
+        try (TestCluster formed = TestCluster.onLoopback().withCheapJava()) {
             cluster = formed;
             cluster.form();
             cluster.addUser("alice", "secret");

@@ -29,7 +29,7 @@ final class SharedCluster implements ParameterResolver {
             return cluster;
         }
         try {
-            cluster = TestCluster.onLoopback();
+            cluster = TestCluster.onLoopback().withCheapJava();
             store.put(TestCluster.class, cluster); // The store also closes a cluster that fails to form.
             cluster.form();
             return cluster;

@@ -26,7 +26,7 @@ final class SilentServicesIT {
     void eachCommandNamesTheSilenceWhileChatContinues() throws Exception {
         ExecutorService operators = Executors.newCachedThreadPool();
         try (SilentHost silent = new SilentHost();
-                TestCluster cluster = TestCluster.onLoopback()) {
+                TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             node.configure("""
     trestle.acme { enabled = true, terms-agreed = true, directory = "https://%s/directory", challenge = tls-alpn-01 }

@@ -47,7 +47,7 @@ final class SingleSignOnIT {
     void start(@TempDir Path files) throws Exception {
         Programs.need("glewlwyd", "sqlite3", "openssl", "curl");
         directory = files;
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         first = cluster.node(1);
         second = cluster.node(2);
         first.start();

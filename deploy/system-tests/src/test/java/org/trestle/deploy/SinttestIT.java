@@ -72,7 +72,7 @@ final class SinttestIT {
     @BeforeAll
     @Timeout(400)
     void form() throws IOException {
-        cluster = TestCluster.of(5222, i -> NETWORK + i, i -> List.of());
+        cluster = TestCluster.of(5222, i -> NETWORK + i, i -> List.of()).withCheapJava();
         cluster.form();
         cluster.node(2)
                 .commandWithInput(

@@ -77,8 +77,7 @@ final class SoakIT {
         if (!Boolean.getBoolean("trestle.patient")) {
             cluster.nodes().forEach(node -> node.configure(DEFAULTS));
         }
-        // The traffic is light, so the optimizing compiler would cost more than it saves.
-        cluster.nodes().forEach(node -> node.java("-XX:TieredStopAtLevel=1 " + SoakResources.JAVA_OPTION));
+        cluster.nodes().forEach(node -> node.java(SoakResources.JAVA_OPTION));
         cluster.form();
         for (int i = 0; i < USER_COUNT; i++) {
             cluster.addUser("person" + i, "password of " + i);

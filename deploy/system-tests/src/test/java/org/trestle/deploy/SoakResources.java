@@ -53,8 +53,8 @@ final class SoakResources {
             Map<String, Double> metrics = new WebApi(node, OPERATOR, PASSWORD).metrics();
             String memory = jcmd("VM.native_memory");
             Map<Resource, Double> sample = new EnumMap<>(Resource.class);
-            // After a full collection, the serial collector's old generation has all live objects.
-            sample.put(Resource.HEAP, sum(metrics, "jvm_memory_used_bytes.*Tenured.*") / MIB);
+            // After a full collection, the old generation has all live objects.
+            sample.put(Resource.HEAP, sum(metrics, "jvm_memory_used_bytes.*G1 Old Gen.*") / MIB);
             sample.put(Resource.NATIVE, (committedKib(memory, "Total:") - committedKib(memory, "Java Heap")) / 1024);
             sample.put(Resource.RESIDENT, sum(metrics, "process_resident_memory_bytes.*") / MIB);
             sample.put(Resource.DESCRIPTORS, sum(metrics, "process_open_fds.*"));

@@ -27,7 +27,7 @@ final class SpacesPageIT {
         PageScript.need();
         Path logo = files.resolve("logo.png");
         ImageIO.write(new BufferedImage(300, 100, BufferedImage.TYPE_INT_RGB), "png", logo.toFile());
-        try (TestCluster cluster = TestCluster.onLoopback()) {
+        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             node.start();
             node.awaitConsole();

@@ -31,7 +31,7 @@ final class StoreIT {
     void form() throws Exception {
         directory = Files.createTempDirectory("trestle-it-");
         Files.writeString(directory.resolve("passphrase"), "correct horse battery\n");
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         cluster.form();
         cluster.addUser("alice", "secret");
         cluster.addUser("bob", "secret");

@@ -62,6 +62,12 @@ final class TestCluster implements AutoCloseable {
         return this;
     }
 
+    /** Gives all nodes {@link NodeProcess#CHEAP_JAVA}, from their next start. */
+    TestCluster withCheapJava() {
+        nodes.forEach(NodeProcess::withCheapJava);
+        return this;
+    }
+
     NodeProcess node(int number) {
         return nodes.get(number - 1);
     }

@@ -67,7 +67,7 @@ final class TurnProcess implements AutoCloseable {
         command.addAll(List.of(
                 NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(), "turn", "--config", config.toString()));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.JAVA);
+        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.CHEAP_JAVA);
         TurnProcess started = new TurnProcess(builder.start(), port, ipv6);
         Thread pump = new Thread(started::pump, "turn-output");
         pump.setDaemon(true);

@@ -30,7 +30,7 @@ final class TutorialShell implements AutoCloseable {
                 .directory(scratch.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(scratch.resolve("shell.out").toFile());
-        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.JAVA);
+        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.CHEAP_JAVA);
         builder.environment().put("no_proxy", "*");
         bash = builder.start();
         Runtime.getRuntime().addShutdownHook(shutdownHook);

@@ -45,7 +45,7 @@ final class WebClientsIT {
                     Files.isDirectory(SCRIPTS.resolve("node_modules").resolve(client)),
                     "skipped: " + client + " is not installed (npm ci in deploy/system-tests/src/test/javascript)");
         }
-        cluster = TestCluster.onLoopback();
+        cluster = TestCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.start();
         pages = new LocalPages(SCRIPTS);

@@ -38,7 +38,7 @@ public final class HostService {
         List<String> command = new ArrayList<>(host);
         command.addAll(List.of(
                 "env",
-                "TRESTLE_JAVA_OPTS=" + NodeProcess.JAVA,
+                "TRESTLE_JAVA_OPTS=" + (TimeLimits.ENFORCED ? NodeProcess.SHIPPED_JAVA : NodeProcess.CHEAP_JAVA),
                 NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString()));
         command.addAll(arguments);
         return command;

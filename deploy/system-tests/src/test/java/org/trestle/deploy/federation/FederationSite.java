@@ -103,7 +103,7 @@ final class FederationSite implements AutoCloseable {
         return Stream.concat(
                         Stream.of(
                                 "env",
-                                "TRESTLE_JAVA_OPTS=" + NodeProcess.JAVA,
+                                "TRESTLE_JAVA_OPTS=" + (TIMED ? NodeProcess.SHIPPED_JAVA : NodeProcess.CHEAP_JAVA),
                                 NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString()),
                         Stream.of(arguments))
                 .toList();
