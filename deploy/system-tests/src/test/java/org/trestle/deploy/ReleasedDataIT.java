@@ -72,7 +72,8 @@ final class ReleasedDataIT {
     private void open(String archive) throws Exception {
         unpack(archive);
         for (int i = 1; i <= 3; i++) {
-            nodes.add(new NodeProcess(directory.resolve("node" + i), "node" + i, "127.0.0." + i, BASE, List.of()));
+            nodes.add(new NodeProcess(directory.resolve("node" + i), "node" + i, "127.0.0." + i, BASE, List.of())
+                    .withCheapJava());
         }
         for (NodeProcess node : nodes) {
             node.start();
@@ -201,7 +202,8 @@ final class ReleasedDataIT {
     @Test
     void theSitesSignOnAndBackupScheduleOfFeatureLevelSix() throws Exception {
         unpack("settings-6b32529a.tar.gz");
-        NodeProcess node = new NodeProcess(directory.resolve("node1"), "node1", "127.0.0.1", BASE, List.of());
+        NodeProcess node =
+                new NodeProcess(directory.resolve("node1"), "node1", "127.0.0.1", BASE, List.of()).withCheapJava();
         nodes.add(node);
         node.configure("trestle.site = berlin");
         node.start();
@@ -258,7 +260,8 @@ final class ReleasedDataIT {
     @Test
     void theCallRecordsOfFeatureLevelSeven() throws Exception {
         unpack("calls-a3c45704.tar.gz");
-        NodeProcess node = new NodeProcess(directory.resolve("node1"), "node1", "127.0.0.1", BASE, List.of());
+        NodeProcess node =
+                new NodeProcess(directory.resolve("node1"), "node1", "127.0.0.1", BASE, List.of()).withCheapJava();
         nodes.add(node);
         node.start();
         node.awaitConsole();
@@ -450,7 +453,8 @@ final class ReleasedDataIT {
 
     private NodeProcess restore(String archive) throws Exception {
         unpack(archive);
-        NodeProcess node = new NodeProcess(directory.resolve("restored"), "node1", "127.0.0.1", BASE, List.of());
+        NodeProcess node =
+                new NodeProcess(directory.resolve("restored"), "node1", "127.0.0.1", BASE, List.of()).withCheapJava();
         nodes.add(node);
         node.start();
         node.awaitConsole();
