@@ -52,6 +52,7 @@
     <acme4j.version>4.0.0</acme4j.version>
     <awssdk.version>2.59.7</awssdk.version>
     <babbler.version>0.8.2</babbler.version>
+    <blockhound.version>1.0.18.RELEASE</blockhound.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <config.version>1.4.10</config.version>
     <dnsjava.version>3.7.1</dnsjava.version>
@@ -581,6 +582,11 @@
         <groupId>com.ongres.scram</groupId>
         <artifactId>scram-client</artifactId>
         <version>${scram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.projectreactor.tools</groupId>
+        <artifactId>blockhound</artifactId>
+        <version>${blockhound.version}</version>
       </dependency>
       <dependency>
         <groupId>org.igniterealtime.smack</groupId>
