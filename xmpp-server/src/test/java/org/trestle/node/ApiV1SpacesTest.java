@@ -276,8 +276,9 @@ final class ApiV1SpacesTest {
     @Test
     void managesAccessMethodsAndMembers() throws Exception {
         String space = create(SPACES, "name=Board&callId=1000");
+        node.level = Cluster.LEVEL_VERIFIED_DATA;
         assertEquals("409 invalidOperation", failure(send("POST", space + "/accessMethods", "")));
-        node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        node.level = Cluster.CURRENT_LEVEL;
         String method = create(space + "/accessMethods", "name=Press&callId=2000&passcode=hidden1&scope=Private");
         assertEquals("400 duplicateCoSpaceId", failure(send("POST", space + "/accessMethods", "callId=1000")));
         assertEquals("400 duplicateCoSpaceId", failure(send("POST", SPACES, "callId=2000")));

@@ -32,7 +32,6 @@ import org.trestle.admin.web.api.CommandRoute;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.operations.web.JsonTree;
 import org.trestle.operations.web.TestHttpServer;
@@ -329,7 +328,6 @@ final class CommandRouteTest {
 
     @Test
     void settingsChangeWithoutRepeatingTheirSecretsAndFiles() throws Exception {
-        node.level = Cluster.LEVEL_VERIFIED_DATA;
         post("pki/selfsigned", "{\"basename\":\"ca\",\"attribute\":[\"CN:example.com\"]}");
         String provider = "force=true&issuer=https://127.0.0.1:1&client-id=trestle";
         assertRefused(

@@ -56,7 +56,6 @@ final class CommandSerializabilityTest {
             throws IOException {
         FakeNode node = new FakeNode(Files.createTempDirectory(data, "node"));
         node.level = Cluster.LEVEL_READ_CONDITIONS;
-        node.tables.upgrade();
         CommandDispatcher commands = node.commands();
         String prepared = run(commands, "xmpp domain a.test; " + setup);
         assertFalse(prepared.contains(FAILED), prepared);

@@ -172,8 +172,7 @@ final class DialoguesTest {
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "the two other nodes were restored and have served" -> node.machines.restoreOthers();
-            case "every node supports full addresses of components" -> node.level = Cluster.LEVEL_ORDERED_HANDOVER;
-            case "every node supports the handover" -> node.level = Cluster.LEVEL_FENCED_DELIVERY;
+            case "a node runs the first release" -> node.level = 1;
             case "both sites have taken over" -> node.machines.takeOverTwice(node.sites);
             case "a clone of the second node runs" -> node.machines.cloneSecond();
             case "this node is a clone" -> node.machines.becomeClone();
@@ -226,7 +225,6 @@ final class DialoguesTest {
                 LDAP_SERVERS.add(ldap);
                 ldap.addUser("alice");
                 new LdapSettingsStore(node.cluster().tables()).put(ldap.settings("example.com"));
-                node.level = Cluster.LEVEL_STORE_AND_QUOTAS;
             }
             case "the participants report their quality" -> FakeCalls.report(node);
             case "a call from outside" -> node.outside.call("198.51.100.7");
@@ -255,10 +253,8 @@ final class DialoguesTest {
             }
             case "locked keys in the file area" -> copyKeys(data, "pkcs8.key", "traditional.key");
             case "a certificate and locked keys in the file area" -> copyKeys(data, "inspected.crt", "pkcs8.key");
-            case "every node supports waiting rooms", "every node has been upgraded" ->
-                node.level = Cluster.LEVEL_VERIFIED_DATA;
-            case "every node supports the options of Jitsi Meet" -> node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
-            case "every node has feature level 7" -> node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+            case "a node has feature level 6" -> node.level = Cluster.LEVEL_VERIFIED_DATA;
+            case "every node has been upgraded" -> node.level = Cluster.CURRENT_LEVEL;
             case "a picture logo.webp" ->
                 Files.write(
                         data.resolve("logo.webp"),

@@ -1,7 +1,6 @@
 package org.trestle.node;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
@@ -15,15 +14,9 @@ final class FakeBackupSchedule {
     private FakeBackupSchedule() {}
 
     static BackupScheduleCommands commands(Cluster cluster, BackupCreator creator, Path data) {
-        Cluster upgraded = (Cluster) Proxy.newProxyInstance(
-                Cluster.class.getClassLoader(),
-                new Class<?>[] {Cluster.class},
-                (proxy, method, arguments) -> method.getName().equals("level")
-                        ? Cluster.LEVEL_VERIFIED_DATA
-                        : method.invoke(cluster, arguments));
         return new BackupScheduleCommands(
                 new BackupScheduler(new BackupScheduler.Dependencies(
-                        upgraded,
+                        cluster,
                         "xmpp1",
                         data,
                         creator,

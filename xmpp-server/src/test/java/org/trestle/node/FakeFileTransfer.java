@@ -22,7 +22,7 @@ final class FakeFileTransfer {
     static UploadCommands uploads(Cluster cluster, Path data) {
         try {
             UploadService service = new UploadService(
-                    upgraded(cluster),
+                    cluster,
                     new DiskBlobStore(data.resolve(UploadService.DIRECTORY), () -> Long.MAX_VALUE),
                     location -> new DiskBlobStore(data.resolve("bucket"), () -> Long.MAX_VALUE),
                     () -> "https://xmpp1.example.com:8443",
@@ -32,16 +32,6 @@ final class FakeFileTransfer {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
-    }
-
-    /** Returns a view of the cluster at the feature level that file transfer needs. */
-    private static Cluster upgraded(Cluster cluster) {
-        return (Cluster) java.lang.reflect.Proxy.newProxyInstance(
-                Cluster.class.getClassLoader(),
-                new Class<?>[] {Cluster.class},
-                (proxy, method, arguments) -> method.getName().equals("level")
-                        ? Cluster.LEVEL_STORE_AND_QUOTAS
-                        : method.invoke(cluster, arguments));
     }
 
     static void addFiles(Cluster cluster) {

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.MembershipException;
@@ -24,7 +25,7 @@ abstract class FakeMembership implements Membership {
     static final NodeId THIRD = new NodeId("3f00000000000003");
     final LocalTables tables = new LocalTables(Capability.catalogOf(Capabilities.declarations()));
     ClusterStatus status = TestClusterStatuses.alone();
-    int level = 1;
+    int level = Cluster.CURRENT_LEVEL;
 
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {

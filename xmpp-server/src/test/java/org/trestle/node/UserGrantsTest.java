@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
@@ -66,7 +65,6 @@ final class UserGrantsTest {
     @BeforeEach
     void addUser(@TempDir Path data) throws IOException {
         node = new FakeNode(data);
-        node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
         commands = node.commands();
         run("xmpp domain example.com");
         run("xmpp user add sam --admin");

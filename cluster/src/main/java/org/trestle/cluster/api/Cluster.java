@@ -52,6 +52,9 @@ public interface Cluster {
      */
     int LEVEL_ORDERED_HANDOVER = 10;
 
+    /** The feature level that this release supports. */
+    int CURRENT_LEVEL = LEVEL_ORDERED_HANDOVER;
+
     NodeId self();
 
     Tables tables();
@@ -86,7 +89,7 @@ public interface Cluster {
 
     /** Returns the feature level that all members support. Each release that extends the cluster protocol raises it. */
     default int level() {
-        return 1;
+        return CURRENT_LEVEL;
     }
 
     /** Returns a fingerprint of the local replicated state for comparison with other nodes. Scans the whole state. */

@@ -23,7 +23,7 @@ final class FeatureLevel {
     static final int STANDBY = 2;
 
     /** The feature level that this release supports. */
-    static final int CURRENT = Cluster.LEVEL_ORDERED_HANDOVER;
+    static final int CURRENT = Cluster.CURRENT_LEVEL;
 
     private static final int FIRST = 1;
     private static final String PREFIX = "level/";

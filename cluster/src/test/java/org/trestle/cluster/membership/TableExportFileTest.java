@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.sim.LocalNode;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.state.StateLimits;
 
@@ -57,8 +58,8 @@ final class TableExportFileTest {
 
     @Test
     void emptyExportIsRestored() throws Exception {
-        new TableExportFile(data).save(new LocalTables(), List.of(), null);
-        LocalTables after = new LocalTables();
+        new TableExportFile(data).save(new LocalTables(new LocalNode()), List.of(), null);
+        LocalTables after = new LocalTables(new LocalNode());
         new TableExportFile(data).restore(after).toCompletableFuture().join();
         assertEquals(0, after.names().size());
     }

@@ -16,22 +16,24 @@ import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 
-/** Tables of a cluster of one, in memory: every write is complete when the call returns. */
+/** Tables of a cluster of one, in memory and at the current feature level: every write is complete when the call returns. */
 public final class LocalTables implements Tables {
     private final LocalNode node;
     private final Tables tables;
     private final AtomicReference<Runnable> beforeNextCommit = new AtomicReference<>(() -> {});
 
     public LocalTables() {
-        this(new LocalNode());
+        this(TableCatalog.CORE);
     }
 
+    /** Leaves the node at its feature level, which is 1 for a new one. */
     public LocalTables(LocalNode node) {
         this(node, TableCatalog.CORE);
     }
 
     public LocalTables(TableCatalog catalog) {
         this(new LocalNode(), catalog);
+        upgrade();
     }
 
     private LocalTables(LocalNode node, TableCatalog catalog) {
@@ -51,7 +53,10 @@ public final class LocalTables implements Tables {
 
     /** Raises the cluster to the feature level of this release. */
     public void upgrade() {
-        tables.commit(node.state().memberRowsChange(LocalNode.SELF, 1 << 30));
+        Change level = node.state().memberRowsChange(LocalNode.SELF, 1 << 30);
+        if (level != null) {
+            tables.commit(level);
+        }
     }
 
     /** Runs a task once, after the next change has been decided and before it is committed. */

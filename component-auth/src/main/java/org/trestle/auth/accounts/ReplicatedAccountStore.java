@@ -75,7 +75,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             InstantSource clock,
             ServedDomains domains,
             DeletedAccountTombstones deletedNames) {
-        this(tables, derivation, clock, domains, deletedNames, () -> Cluster.LEVEL_VERIFIED_DATA);
+        this(tables, derivation, clock, domains, deletedNames, () -> Cluster.CURRENT_LEVEL);
     }
 
     /** Creates the store for a cluster whose members may run different releases. */

@@ -64,7 +64,6 @@ final class ExpiringAccountsTest {
 
     @Test
     void anAccountThatIsDeletedMeanwhileGetsNoExpiry() throws Exception {
-        tables.upgrade();
         got(accounts.add("alice@trestle.test", "one", false));
         tables.beforeNextCommit(() -> accounts.del("alice@trestle.test"));
         assertNotNull(got(accounts.expireAt("alice@trestle.test", in(60)).handle((done, failure) -> failure)));

@@ -35,6 +35,7 @@ final class MovedJidTest {
 
     @Test
     void anOvertakenStanzaIsBounced() throws Exception {
+        cluster.atLevel(1); // At later levels, archived messages travel through the log.
         Peer carol = cluster.node(0).client("carol", "c");
         cluster.node(1).client("bob", "b");
         cluster.node(1).jammed(true);

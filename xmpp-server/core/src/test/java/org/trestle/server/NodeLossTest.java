@@ -251,6 +251,7 @@ final class NodeLossTest {
 
     @Test
     void aNodeThatWasDeclaredLostEndsItsStreams() throws Exception {
+        cluster.atLevel(1); // At later levels, the connections close without a stream error.
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bridge = cluster.node(0).component("cb1");
         cluster.declareLost(cluster.node(0));

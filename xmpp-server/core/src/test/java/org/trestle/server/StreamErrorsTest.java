@@ -93,7 +93,8 @@ final class StreamErrorsTest {
     @BeforeEach
     void start() throws Exception {
         loops = NettyTransportSelector.group(2, "errors-test");
-        cluster = new TestCluster(4);
+        // A draining node redirects new clients only if no other node can take sessions.
+        cluster = new TestCluster(4).atLevel(1);
         StreamLimits usual = StreamLimits.DEFAULT;
         StreamLimits hasty = new StreamLimits(
                 usual.beforeAuthentication(),

@@ -1,6 +1,5 @@
 package org.trestle.server;
 
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -75,7 +74,7 @@ import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
-/** Several servers in one process, with the real router, sessions and components on an in-memory log and bus. */
+/** Several servers in one process, with the real router, sessions and components on an in-memory log and bus, at the current feature level. */
 public final class TestCluster implements AutoCloseable {
     public static final String DOMAIN = "trestle.test";
     public static final long TIMEOUT_SECONDS = 90;
@@ -120,15 +119,27 @@ public final class TestCluster implements AutoCloseable {
                     .toCompletableFuture()
                     .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
+        withReplication();
     }
 
-    /** Enables session replication, so that resumable sessions survive their nodes. */
+    /** Records the current feature level, at which sessions are replicated. A new cluster already has it. */
     public TestCluster withReplication() throws Exception {
         for (Node node : nodes) {
             Change level = node.state.memberRowsChange(node.id, 1 << 30);
-            assertNotNull(level);
-            node.tables.commit(level).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            if (level != null) {
+                node.tables.commit(level).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            }
         }
+        settle();
+        return this;
+    }
+
+    /** Records this feature level for every member, as if they ran the release that has it. */
+    public TestCluster atLevel(int level) throws Exception {
+        Change.Builder change = Change.of();
+        nodes.forEach(node -> change.put(
+                "cluster", "level/" + node.id, Integer.toString(level).getBytes(StandardCharsets.US_ASCII)));
+        await(node(0).tables.commit(change.build()));
         settle();
         return this;
     }

@@ -122,6 +122,7 @@ final class CutOffTest {
 
     @Test
     void ofTwoCopiesThatWereLostTogetherOneIsKept() throws Exception {
+        cluster.atLevel(1); // At later levels, archived messages travel through the log.
         Peer one = cluster.node(2).client("bob", "one").available(0);
         Peer two = cluster.node(2).client("bob", "two").available(0);
         one.expectPresence(Presence.Type.AVAILABLE, two.jid);
@@ -137,6 +138,7 @@ final class CutOffTest {
 
     @Test
     void requestsToClientsAreBouncedAndComponentStanzasAreResent() throws Exception {
+        cluster.atLevel(1); // At later levels, archived messages travel through the log.
         Peer bob = cluster.node(2).client("bob", "b").available(0);
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(2).component("cb1");

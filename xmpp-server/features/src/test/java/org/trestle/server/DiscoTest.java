@@ -99,9 +99,10 @@ final class DiscoTest {
 
     @Test
     void theItemsOfTheServerAreItsRoomsAndItsComponentsOnEveryNode() throws Exception {
-        assertEquals(List.of("conference." + SERVER), items(asks.get(SERVER, ITEMS)));
+        assertEquals(List.of("pubsub." + SERVER, "conference." + SERVER), items(asks.get(SERVER, ITEMS)));
         cluster.node(1).component("cb2");
-        assertEquals(List.of("cb2." + SERVER, "conference." + SERVER), items(asks.get(SERVER, ITEMS)));
+        assertEquals(
+                List.of("cb2." + SERVER, "pubsub." + SERVER, "conference." + SERVER), items(asks.get(SERVER, ITEMS)));
     }
 
     @Test

@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.PasswordStore;
@@ -101,11 +100,6 @@ abstract class LdapFixture extends RealServers {
                 return cluster.timers.after(delay, task);
             }
         };
-    }
-
-    @BeforeEach
-    void raiseFeatureLevel() throws Exception {
-        cluster.withReplication();
     }
 
     @AfterEach

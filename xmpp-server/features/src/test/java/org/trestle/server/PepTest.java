@@ -42,7 +42,7 @@ final class PepTest extends PubSubFixture {
                         .split(" ", -1)) {
             assertContains(feature + "'", info);
         }
-        try (TestCluster mixed = new TestCluster(1)) {
+        try (TestCluster mixed = new TestCluster(1).atLevel(1)) {
             PubSubClient early = new PubSubClient(mixed.node(0).client("alice", "desk"));
             assertFalse(early.get(ALICE, query).contains("pubsub"));
             assertFalse(early.get(TestCluster.DOMAIN, query).contains("vcard"));

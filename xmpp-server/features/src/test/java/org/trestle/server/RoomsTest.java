@@ -249,6 +249,7 @@ final class RoomsTest {
     /** The user's node had not applied the ban when it admitted the user. */
     @Test
     void userWhoJoinsDuringABanIsRemoved() throws Exception {
+        cluster.atLevel(1); // At later levels, the commit of the join fails.
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         configure(alice);

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.store.RoomArchive;
 import org.trestle.protocol.stanza.Message;
@@ -49,9 +50,10 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     @Test
     void theArchiveOutgrowsTheHistoryAndKeepsMessagesFromBeforeTheUpgrade() throws Exception {
+        cluster.atLevel(1);
         List<String> ids = new ArrayList<>(List.of(sendGroupchat(bob, "old")));
         cluster.timers.advance(Duration.ofSeconds(1));
-        cluster.withReplication();
+        cluster.atLevel(Cluster.CURRENT_LEVEL);
         for (int i = 0; i < 60; i++) {
             sends(bob, Message.Type.GROUPCHAT, ROOM, "<body>m" + i + "</body>");
         }
@@ -72,7 +74,6 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     @Test
     void onlyArchivedMessagesHaveIds() throws Exception {
-        cluster.withReplication();
         sends(bob, Message.Type.GROUPCHAT, ROOM, "<composing xmlns='http://jabber.org/protocol/chatstates'/>");
         assertLacks("stanza-id", reads(carol, "composing"));
         sends(bob, Message.Type.GROUPCHAT, ROOM, "<reactions xmlns='urn:xmpp:reactions:0' id='1'/>");
@@ -83,7 +84,6 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     @Test
     void realJidsAreShownAndSearchedOnlyWherePermitted() throws Exception {
-        cluster.withReplication();
         sendGroupchat(bob, "hidden");
         assertLacks("bob@", archive(carol, ROOM, "").get(0));
         assertHas("jid='" + bob.jid + "'", archive(alice, ROOM, "").get(0));
@@ -99,7 +99,6 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     @Test
     void aModeratorRetractsAMessageThatHasLeftTheHistory() throws Exception {
-        cluster.withReplication();
         assertDone(setting("historylength", "1"));
         String old = sendGroupchat(bob, "spam");
         String recent = sendGroupchat(bob, "more spam");
@@ -118,8 +117,9 @@ final class StoredRoomArchiveTest extends RoomFixture {
     @Test
     void ownersTurnTheArchiveOffAndOnWithTheFieldsThatClientsSubmit() throws Exception {
         String form = "<query xmlns='" + RoomClients.MUC + "#owner'/>";
+        cluster.atLevel(1);
         assertLacks("enablearchiving", get(alice, form));
-        cluster.withReplication();
+        cluster.atLevel(Cluster.CURRENT_LEVEL);
         assertHas("muc#roomconfig_enablearchiving", get(alice, form));
         assertDone(setting("historylength", "0"));
         for (String field : List.of("muc#roomconfig_enablearchiving", "mam", "muc#roomconfig_mam")) {
@@ -133,7 +133,6 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     @Test
     void aMessageWhoseSenderLostVoiceBeforeTheCommitIsNotInTheArchive() throws Exception {
-        cluster.withReplication();
         cluster.log().stall(cluster.node(1).id);
         sends(bob, Message.Type.GROUPCHAT, ROOM, "<body>too late</body>");
         cluster.settleAll();
@@ -146,7 +145,6 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     @Test
     void theArchiveEndsWithItsRoom() throws Exception {
-        cluster.withReplication();
         sendGroupchat(bob, "secret");
         ArchiveQuery all = ArchiveQuery.of(archiveName()).build();
         assertEquals(
@@ -163,7 +161,6 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     @Test
     void roomMessagesAreSubjectToTheSendersDailyLimit() throws Exception {
-        cluster.withReplication();
         ArchiveFixture.exhaustDailyLimit(cluster.node(1), bob.jid.bare().toString());
         sends(bob, Message.Type.GROUPCHAT, ROOM, "<body>refused</body>");
         assertHas("policy-violation", reads(bob, "daily limit"));

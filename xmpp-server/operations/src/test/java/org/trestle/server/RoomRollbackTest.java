@@ -66,7 +66,8 @@ final class RoomRollbackTest extends RoomFixture {
         sendGroupchat(dave, "still here");
         cluster.settleAll();
         bob.expectNothing();
-        assertEquals("after 3", bodies(archive(alice, ROOM, "")).get(0));
+        assertEquals(
+                List.of("before", "after 0"), bodies(archive(alice, ROOM, "")).subList(0, 2));
     }
 
     @Test

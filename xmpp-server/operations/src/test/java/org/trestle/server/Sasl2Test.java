@@ -82,11 +82,12 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void isOfferedOnlyWhenEveryMemberSupportsIt() throws Exception {
+        cluster.atLevel(1);
         try (Wire early = new Wire(clients(0))) {
             assertFalse(early.send(OPEN).until(FEATURES).group().contains("urn:xmpp:sasl:2"));
             early.send(plain(BIND)).until("<stream:error><not-authorized");
         }
-        cluster.withReplication();
+        cluster.atLevel(Cluster.CURRENT_LEVEL);
         try (Wire late = new Wire(clients(0))) {
             assertContains(
                     late.send(OPEN).until(FEATURES).group(),
@@ -102,7 +103,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void conversationsLogsInAndResumesWithItsTokenOnAnotherNode() throws Exception {
-        cluster.withReplication();
         Wire phone = connect(0);
         String success = scram(phone, AGENT + BIND + REQUEST_TOKEN);
         String jid = find(success, "<authorization-identifier>(alice@trestle.test/Conversations/[0-9a-f]+)<");
@@ -136,7 +136,6 @@ final class Sasl2Test extends WebServers {
     /** Monal sends its first stanzas without waiting for the result, and starts in the background as an inactive client. */
     @Test
     void monalBindsAfterAFailedResumptionAndReplacesItsEarlierSession() throws Exception {
-        cluster.withReplication();
         Wire earlier = connect(0);
         String jid = find(scram(earlier, AGENT + BIND), "identifier>([^<]+)<");
         Wire phone = connect(1)
@@ -159,7 +158,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void bindingReportsTheEndOfTheArchiveInsteadOfSendingOfflineMessages() throws Exception {
-        cluster.withReplication();
         Wire bob = client(0, "bob");
         bob.send("<enable xmlns='urn:xmpp:sm:3'/>" + chat("alice@trestle.test", "offline")
                         + "<r xmlns='urn:xmpp:sm:3'/>")
@@ -175,7 +173,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void stanzasThatArriveDuringTheBindingAreCounted() throws Exception {
-        cluster.withReplication();
         Wire bob = client(0, "bob");
         String jid = find(scram(connect(0), AGENT + BIND), "identifier>([^<]+)<");
         Wire phone = connect(0).send(token(scram(connect(0), AGENT + REQUEST_TOKEN), AGENT + BIND));
@@ -191,7 +188,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void aRevokedTokenFailsAndThePasswordWorksOnTheSameStream() throws Exception {
-        cluster.withReplication();
         String success = scram(connect(0), AGENT + REQUEST_TOKEN);
         cluster.node(0)
                 .accounts
@@ -212,7 +208,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void monalAddsTheKeysThatAnImportedAccountLacks() throws Exception {
-        cluster.withReplication();
         Accounts accounts = cluster.node(0).accounts;
         AccountImportExport transfer = accounts.transfer(() -> Cluster.LEVEL_STORE_AND_QUOTAS);
         List<ScramKey> sha1 = transfer.keys("alice@trestle.test").subList(0, 1);
@@ -249,7 +244,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void invalidRequestsAreRefused() throws Exception {
-        cluster.withReplication();
         Wire wire = connect(0);
         wire.send(authenticate("HT-SHA-256-NONE", "x", "")).until("<invalid-mechanism.*user-agent");
         wire.send(plain("").replace("<initial-response>", "<initial-response>!"))
@@ -268,7 +262,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void worksOverWebSocketAndBosh() throws Exception {
-        cluster.withReplication();
         String success;
         try (WebWire web = new WebWire(port(0))) {
             web.send(WebWire.OPEN).until("<stream:features.*urn:xmpp:sasl:2.*");
@@ -294,7 +287,6 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void anAdministratorsTokenCannotSetAPasswordThatOpensTheConsole() throws Exception {
-        cluster.withReplication();
         cluster.node(0)
                 .accounts
                 .admin("alice@trestle.test", true)

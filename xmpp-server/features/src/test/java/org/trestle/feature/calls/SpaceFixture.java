@@ -70,11 +70,6 @@ public final class SpaceFixture implements Cluster {
     }
 
     @Override
-    public int level() {
-        return LEVEL_VERIFIED_DATA;
-    }
-
-    @Override
     public NodeId self() {
         return new NodeId("0000000000000001");
     }

@@ -63,7 +63,7 @@ public final class InMemoryMembers implements Timers {
         /** The number of requests for files that other members have sent to this one. */
         public final AtomicLong requests = new AtomicLong();
 
-        public volatile int level = Cluster.LEVEL_VERIFIED_DATA;
+        public volatile int level = Cluster.CURRENT_LEVEL;
 
         private final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
         private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();

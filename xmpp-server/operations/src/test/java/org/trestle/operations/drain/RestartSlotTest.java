@@ -43,7 +43,7 @@ final class RestartSlotTest {
     private final Member first = new Member();
     private final Member second = new Member();
     private final Member third = new Member();
-    private int level = Cluster.LEVEL_FENCED_DELIVERY;
+    private int level = Cluster.CURRENT_LEVEL;
     private boolean quorum = true;
     private boolean storeComplete = true;
     private boolean sessionsReplicated = true;
