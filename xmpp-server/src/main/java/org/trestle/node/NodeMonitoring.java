@@ -25,7 +25,7 @@ import org.trestle.operations.diagnostics.alarms.OverloadAlarms;
 import org.trestle.operations.diagnostics.alarms.ResourceBudgetAlarms;
 import org.trestle.operations.diagnostics.alarms.ServiceNotRunningAlarms;
 import org.trestle.operations.diagnostics.doctor.AddressChecks;
-import org.trestle.operations.diagnostics.doctor.HostResources;
+import org.trestle.operations.diagnostics.doctor.HostResourceSampler;
 import org.trestle.operations.diagnostics.journal.Journal;
 import org.trestle.operations.diagnostics.metrics.AlarmMetrics;
 import org.trestle.operations.diagnostics.metrics.CertificateMetrics;
@@ -110,7 +110,7 @@ final class NodeMonitoring {
                         addresses,
                         new ClockAlarms(cluster, cluster.time(), runtime.store.dateRepair()::futureDate),
                         new ClusterCertificateAlarms(cluster, cluster.certificates(), timers::now),
-                        new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
+                        new HostAlarms(config.node().name(), new HostResourceSampler(config.data())),
                         new ServiceNotRunningAlarms(
                                 config.node().name(), services.xmpp::enabled, services.turn::startFailure),
                         new StoreAlarms(config.node().name(), runtime.store),
