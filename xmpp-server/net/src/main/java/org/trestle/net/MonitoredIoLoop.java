@@ -8,10 +8,14 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.trestle.base.loop.FairScheduler;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.loop.MonitoredLoop;
+import org.trestle.base.loop.ThreadSample;
+import org.trestle.base.loop.WatchedThread;
 
-/** An epoll or NIO event loop that publishes when it waits for input. */
-final class MonitoredIoLoop extends SingleThreadIoEventLoop implements MonitoredLoop, FairScheduler.Host {
+/** An epoll or NIO event loop that publishes when it waits for input, and whether it makes progress. */
+final class MonitoredIoLoop extends SingleThreadIoEventLoop implements MonitoredLoop, WatchedThread, FairScheduler.Host {
     private static final long WORKING = Long.MIN_VALUE;
     private static final long NO_TIMER = -1;
 
@@ -24,6 +28,9 @@ final class MonitoredIoLoop extends SingleThreadIoEventLoop implements Monitored
     /** Zero until the first task starts the thread. */
     private volatile long threadId;
 
+    /** Counts the polls for input and for tasks. Only the loop writes it, so it needs no atomic update and no fence. */
+    private final AtomicLong steps = new AtomicLong();
+
     MonitoredIoLoop(IoEventLoopGroup parent, Executor executor, IoHandlerFactory handlers) {
         super(parent, executor, handlers);
     }
@@ -35,8 +42,29 @@ final class MonitoredIoLoop extends SingleThreadIoEventLoop implements Monitored
     }
 
     @Override
+    protected @Nullable Runnable pollTask() {
+        countStep();
+        return super.pollTask();
+    }
+
+    private void countStep() {
+        steps.setOpaque(steps.getPlain() + 1);
+    }
+
+    @Override
+    public long progress() {
+        return steps.getOpaque();
+    }
+
+    @Override
+    public ThreadSample sample() {
+        return ThreadSample.of(threadId);
+    }
+
+    @Override
     protected int runIo() {
         scheduler.beginRound();
+        countStep();
         try {
             return ioHandler().run(context);
         } finally {

@@ -17,6 +17,7 @@ import java.net.Socket;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.loop.MonitoredLoop;
+import org.trestle.base.loop.WatchedThread;
 
 /** The barriers skip an idle loop, so a loop that has any work must never appear idle. */
 @Timeout(60)
@@ -65,6 +67,26 @@ class MonitoredIoLoopTest {
             awaitIdle(loop);
             assertTrue(task.isDone());
         }
+    }
+
+    @Test
+    void eachTaskOfABacklogIsProgressAndABlockedOneShowsItsStack() throws Exception {
+        EventLoop loop = preferred.next();
+        WatchedThread watched = (WatchedThread) loop;
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        loop.execute(released::join);
+        Future<Long> first = loop.submit(watched::progress);
+        Future<Long> second = loop.submit(watched::progress);
+        try {
+            while (!watched.sample().stack().get().contains("CompletableFuture.join")
+                    || watched.sample().isRunnable()) {
+                Thread.onSpinWait();
+            }
+            assertFalse(watched.isIdle());
+        } finally {
+            released.complete(null);
+        }
+        assertTrue(first.get() < second.get());
     }
 
     @Test
