@@ -204,7 +204,10 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         byte[] session = node.directory.bindings(BOB).get(0).session().getBytes(StandardCharsets.UTF_8);
         TestCluster.awaitCondition(
                 "the session is restored",
-                () -> await(node.answers.get("session-has").apply(session))[0] == 1);
+                () -> await(node.answers
+                        .get("session-has")
+                        .apply(session)
+                        .handle((answer, stillMoving) -> stillMoving == null && answer[0] == 1)));
     }
 
     @Test

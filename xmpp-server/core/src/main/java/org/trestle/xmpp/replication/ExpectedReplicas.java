@@ -3,7 +3,10 @@ package org.trestle.xmpp.replication;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
@@ -23,7 +26,10 @@ import org.trestle.xmpp.policy.StreamManagementLimits;
  */
 final class ExpectedReplicas {
 
-    /** How long a snapshot is expected. It exceeds the time until a silent node is declared lost, even by a new leader. */
+    /**
+     * How long a snapshot is expected. It exceeds the time until a silent node is declared lost, even by a new leader. The standby
+     * of a session's new node waits longer, for as long as the move is unfinished.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /**
@@ -42,8 +48,15 @@ final class ExpectedReplicas {
     private final Object adding = new Object();
     private final ResourceBudget budget;
     private final Timers timers;
+    private final Function<Binding, CompletionStage<Boolean>> isMoving;
 
-    ExpectedReplicas(ResourceBudget budget, JidPriorityClassifier priorities, Timers timers) {
+    /** @param isMoving see {@link HandoverStates#isMoving} */
+    ExpectedReplicas(
+            ResourceBudget budget,
+            JidPriorityClassifier priorities,
+            Timers timers,
+            Function<Binding, CompletionStage<Boolean>> isMoving) {
+        this.isMoving = isMoving;
         this.collected = new BoundedSessionReplicaMap(budget, priorities, (session, replica) -> {});
         this.budget = budget;
         this.timers = timers;
@@ -63,10 +76,23 @@ final class ExpectedReplicas {
                     session,
                     early == null ? SessionReplica.empty(binding.account() + '/' + binding.resource()) : early);
         }
+        scheduleExpiry(binding, expectation);
+    }
+
+    private void scheduleExpiry(Binding binding, Expectation expectation) {
+        String session = binding.session();
         timers.after(TIMEOUT, () -> {
-            if (expectations.remove(session, expectation)) {
-                collected.remove(session);
-            }
+            boolean mayBeNeeded =
+                    expectation.move != null && !expectation.isSpare && expectation.equals(expectations.get(session));
+            CompletionStage<Boolean> isNeeded =
+                    mayBeNeeded ? isMoving.apply(binding) : CompletableFuture.completedFuture(false);
+            isNeeded.thenAccept(needed -> {
+                if (needed) {
+                    scheduleExpiry(binding, expectation);
+                } else if (expectations.remove(session, expectation)) {
+                    collected.remove(session);
+                }
+            });
         });
     }
 

@@ -202,7 +202,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     @Override
     public void nodeLost(NodeId node) {
         store.nodeLost(node);
-        migration.nodeLost(node);
+        migration.nodeLost();
     }
 
     @Override

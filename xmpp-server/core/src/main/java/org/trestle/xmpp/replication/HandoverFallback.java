@@ -3,37 +3,44 @@ package org.trestle.xmpp.replication;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * Saves a moving session whose previous node fails before it has handed the state over. The standby of that node still has
- * the session's replica, and hands that over instead. It is asked only after the node has been declared lost, because the
- * senders then resend the stanzas that the replica lacks. Thread-safe.
+ * Fetches the state of a moving session, and saves the session if its previous node fails before it has handed the state over.
+ * The standby of that node still has the session's replica, and hands that over instead. It is asked only after the node has been
+ * declared lost, because the senders then resend the stanzas that the replica lacks.
+ *
+ * <p>A failed fetch ends the session, so a timeout only causes another request. The fetch fails when each node that had the state
+ * has denied that it still has it, or has been declared lost and does not answer. Thread-safe.
  */
 final class HandoverFallback {
     private static final Logger LOG = LoggerFactory.getLogger(HandoverFallback.class);
     private static final String SUBJECT = "session-replica";
     private static final String RESENT_SUBJECT = "session-resent";
 
-    /** How long an unreachable node may take to be declared lost, and its standby to answer. */
+    /** How long this node waits for an answer. A call to this node itself has no other timeout. */
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
-
-    private record Fetch(NodeId node, NodeId standby, String moveId) {}
 
     private final Cluster cluster;
     private final SessionReplicator replicator;
     private final ReplicaStore store;
     private final Timers timers;
-    private final Map<Fetch, CompletableFuture<SessionReplica>> pending = new ConcurrentHashMap<>();
+    private final Set<Fetch> pending = ConcurrentHashMap.newKeySet();
 
     HandoverFallback(Cluster cluster, SessionReplicator replicator, Timers timers) {
         this.cluster = cluster;
@@ -68,87 +75,127 @@ final class HandoverFallback {
                         .call(peer.id(), RESENT_SUBJECT, new byte[0])
                         .toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new));
-        Timers.Timer timer = timers.after(TIMEOUT, () -> all.complete(null)); // A call to this node has no timeout.
+        Timers.Timer timer = timers.after(TIMEOUT, () -> all.complete(null));
         return all.exceptionally(unanswered -> null).thenRun(timer::cancel);
     }
 
     /**
-     * Returns the state of a session from its previous node or from that node's standby.
+     * Returns the state of a session from its previous node or from that node's standby. The previous node is asked even if it has
+     * been lost since the move, because it still answers if it was only fenced.
      *
-     * @param handover the answer of the previous node
+     * @param isReplica whether the previous node held a replica, and not the session itself
      */
-    CompletionStage<SessionReplica> guard(SessionMove move, CompletionStage<SessionReplica> handover) {
-        NodeId standby = move.standby();
-        if (standby == null) {
-            return handover;
+    CompletionStage<SessionReplica> fetch(SessionMove move, boolean isReplica) {
+        Fetch fetch = new Fetch(move);
+        pending.add(fetch);
+        fetch.askPreviousNode(() -> replicator.fetch(move, isReplica));
+        fetch.askStandbyIfNodeIsLost();
+        return fetch.result.whenComplete((state, failure) -> pending.remove(fetch));
+    }
+
+    void nodeLost() {
+        List.copyOf(pending).forEach(Fetch::askStandbyIfNodeIsLost);
+    }
+
+    private final class Fetch {
+        final CompletableFuture<SessionReplica> result = new CompletableFuture<>();
+        private final SessionMove move;
+        private final AtomicBoolean hasAskedStandby = new AtomicBoolean();
+
+        /** The number of nodes that may still have the state. */
+        private final AtomicInteger sources;
+
+        Fetch(SessionMove move) {
+            this.move = move;
+            sources = new AtomicInteger(move.standby() == null ? 1 : 2);
         }
-        Fetch fetch = new Fetch(move.from(), standby, move.id());
-        CompletableFuture<SessionReplica> result = new CompletableFuture<>();
-        pending.put(fetch, result);
-        handover.whenComplete((state, failure) -> {
-            if (failure == null) {
-                result.complete(state);
-                return;
+
+        private boolean isNodeLost() {
+            return store.lost().isLostAfter(move.from(), move.index());
+        }
+
+        void askPreviousNode(Supplier<CompletionStage<SessionReplica>> request) {
+            boolean wasLost = isNodeLost();
+            onFailure(request.get(), failure -> {
+                boolean isDenied = HandoverStates.isDenial(failure);
+                if (isDenied ? move.standby() == null || isNodeLost() : wasLost && cluster.hasValidLease()) {
+                    giveUp(move.from(), failure);
+                    return;
+                }
+                if (isDenied) {
+                    // The standby is not asked while the node serves. The status would not show a crash of a moment
+                    // ago.
+                    replicator
+                            .hostsSession(move.from(), SessionMove.sessionOf(move.id()))
+                            .thenRun(() -> {
+                                if (!isNodeLost()) {
+                                    result.completeExceptionally(failure);
+                                }
+                            });
+                }
+                retry(() -> askPreviousNode(() -> request(move.from())));
+            });
+        }
+
+        void askStandbyIfNodeIsLost() {
+            NodeId standby = move.standby();
+            if (standby != null && isNodeLost() && hasAskedStandby.compareAndSet(false, true)) {
+                askStandby(standby);
             }
-            timers.after(TIMEOUT, () -> result.completeExceptionally(failure));
-            // The failure is final if the node still answers. Its status would not show a crash of a moment ago.
-            replicator
-                    .hostsSession(fetch.node, SessionMove.sessionOf(fetch.moveId))
-                    .thenRun(() -> {
-                        if (pending.containsKey(fetch)) {
-                            result.completeExceptionally(failure);
-                        }
-                    });
-        });
-        return result.whenComplete((state, failure) -> pending.remove(fetch));
-    }
-
-    /**
-     * Like {@link #guard}, for the move of a session to a node that has failed since. The previous node may have been lost
-     * too, but still answers if it was only fenced.
-     */
-    CompletionStage<SessionReplica> guardAgain(SessionMove move, CompletionStage<SessionReplica> handover) {
-        NodeId standby = move.standby();
-        CompletableFuture<SessionReplica> result = new CompletableFuture<>();
-        boolean asksBoth = standby != null && store.lost().isLostAfter(move.from(), move.index());
-        CompletionStage<?> answers = (asksBoth ? handover : guard(move, handover)).thenAccept(result::complete);
-        if (standby != null && asksBoth) {
-            answers = CompletableFuture.allOf(
-                    answers.toCompletableFuture(),
-                    fetchReplica(standby, move.id())
-                            .thenAccept(result::complete)
-                            .toCompletableFuture());
         }
-        answers.exceptionally(failure -> {
-            result.completeExceptionally(failure);
-            return null;
-        });
-        // A node that has evicted the state does not answer, and a call to this node itself has no timeout.
-        Timers.Timer timer = timers.after(
-                TIMEOUT, () -> result.completeExceptionally(new TimeoutException("no node has the session's state")));
-        return result.whenComplete((replica, failure) -> timer.cancel());
-    }
 
-    private CompletionStage<SessionReplica> fetchReplica(NodeId standby, String moveId) {
-        return cluster.rpc()
-                .call(standby, SUBJECT, moveId.getBytes(StandardCharsets.UTF_8))
-                .thenApply(SessionReplica::readHandover);
-    }
+        private void askStandby(NodeId standby) {
+            boolean wasOut = !cluster.standbys().acceptsReplicas(standby);
+            onFailure(request(standby), failure -> {
+                if (HandoverStates.isDenial(failure) || (wasOut && cluster.hasValidLease())) {
+                    giveUp(standby, failure);
+                } else {
+                    retry(() -> askStandby(standby));
+                }
+            });
+        }
 
-    void nodeLost(NodeId node) {
-        for (Fetch fetch : List.copyOf(pending.keySet())) {
-            CompletableFuture<SessionReplica> result = fetch.node.equals(node) ? pending.remove(fetch) : null;
-            if (result != null) {
-                // A failure is only logged: the previous node may still answer, and the timeout covers the other cases.
-                fetchReplica(fetch.standby, fetch.moveId)
-                        .thenAccept(result::complete)
-                        .exceptionally(failure -> {
-                            LOG.info(
-                                    "node={} did not hand over the replica of a moving session: {}",
-                                    fetch.standby,
-                                    failure.toString());
-                            return null;
-                        });
+        /** Unlike the first request to the previous node, this one is denied by a node that no longer has the state. */
+        private CompletionStage<SessionReplica> request(NodeId node) {
+            return cluster.rpc()
+                    .call(node, SUBJECT, move.id().getBytes(StandardCharsets.UTF_8))
+                    .thenApply(SessionReplica::readHandover);
+        }
+
+        /** Passes a failure or a timeout of a request to {@code handler}. An answer completes the fetch, however late it is. */
+        private void onFailure(CompletionStage<SessionReplica> answer, Consumer<Throwable> handler) {
+            CompletableFuture<Throwable> failed = new CompletableFuture<>();
+            Timers.Timer timer = timers.after(TIMEOUT, () -> failed.complete(new TimeoutException("no answer")));
+            answer.whenComplete((state, failure) -> {
+                timer.cancel();
+                if (failure == null) {
+                    result.complete(state);
+                } else {
+                    failed.complete(failure);
+                }
+            });
+            failed.thenAccept(failure -> {
+                if (!result.isDone()) {
+                    handler.accept(failure);
+                }
+            });
+        }
+
+        private void retry(Runnable request) {
+            timers.after(Retry.PAUSE, () -> {
+                if (!result.isDone() && !replicator.isClosed()) {
+                    request.run();
+                }
+            });
+        }
+
+        private void giveUp(NodeId node, Throwable failure) {
+            LOG.info(
+                    "node={} did not hand over the state of a moving session: {}",
+                    node,
+                    FailureCauses.describe(failure));
+            if (sources.decrementAndGet() == 0) {
+                result.completeExceptionally(failure);
             }
         }
     }

@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.session.ClientSession;
@@ -18,8 +20,11 @@ import org.trestle.xmpp.sm.ResumableStream;
 
 /** Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe. */
 final class HandoverStates {
-    /** How long the state of a session can be fetched. */
-    static final Duration RETENTION = Duration.ofSeconds(30);
+    /** How long the state of a session can be fetched at least. It is kept for as long as the move is unfinished. */
+    private static final Duration RETENTION = Duration.ofSeconds(30);
+
+    /** The failure of a request for a state that this node does not have. Other nodes recognize these words. */
+    private static final String DENIAL = "this node has neither the session nor a replica of it";
 
     private static final int BUDGET_DIVISOR = 8;
 
@@ -42,6 +47,26 @@ final class HandoverStates {
 
     MigratedSessionStateCache cache() {
         return cache;
+    }
+
+    /** Records that this node is going to provide the state of a move, and keeps that state until the move has finished. */
+    void promise(String moveId, Binding session) {
+        cache.retain(moveId, () -> isMoving(session));
+    }
+
+    /**
+     * Completes with false if the session has ended, or if its node has restored it. Until then, a timer must not discard anything
+     * from which the session could continue.
+     */
+    CompletionStage<Boolean> isMoving(Binding session) {
+        Binding now = cluster.directory().binding(session.account(), session.resource());
+        if (now == null || !now.session().equals(session.session())) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return now.waiting()
+                ? CompletableFuture.completedFuture(true)
+                : SessionReplicator.hostsSession(cluster, now.node(), now.session())
+                        .handle((isHosted, failure) -> failure != null || !isHosted);
     }
 
     /** Returns the encoded state. It may be requested before this node has applied the move. */
@@ -122,6 +147,11 @@ final class HandoverStates {
     }
 
     static IllegalStateException unknownSession() {
-        return new IllegalStateException("this node has neither the session nor a replica of it");
+        return new IllegalStateException(DENIAL);
+    }
+
+    /** Returns whether a node has answered that it does not have a state, as opposed to not answering. */
+    static boolean isDenial(Throwable failure) {
+        return FailureCauses.describe(failure).contains(DENIAL);
     }
 }

@@ -6,6 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 
 /**
@@ -13,7 +15,18 @@ import org.trestle.base.time.Timers;
  * for the state before or after this node learns of the move, and again if the answer is lost. Thread-safe.
  */
 final class MigratedSessionStateCache {
-    private record Entry(CompletableFuture<byte[]> state, Timers.Timer expiry) {}
+    private final class Entry {
+        final CompletableFuture<byte[]> state = new CompletableFuture<>();
+        Timers.Timer expiry;
+
+        /** Null while the state has only been requested. */
+        @Nullable
+        Supplier<CompletionStage<Boolean>> isNeeded;
+
+        Entry(String move) {
+            expiry = timers.after(lifetime, () -> expire(move));
+        }
+    }
 
     private final Timers timers;
     private final Duration lifetime;
@@ -39,11 +52,33 @@ final class MigratedSessionStateCache {
     /** Returns the future for the encoded session state that belongs to a move ID, and creates it if necessary. */
     CompletableFuture<byte[]> state(String move) {
         synchronized (lock) {
-            return entries.computeIfAbsent(
-                            move,
-                            first -> new Entry(new CompletableFuture<>(), timers.after(lifetime, () -> remove(move))))
-                    .state();
+            return entries.computeIfAbsent(move, Entry::new).state;
         }
+    }
+
+    /** Keeps the state of a move, which need not be ready yet, for further lifetimes while it is needed. */
+    void retain(String move, Supplier<CompletionStage<Boolean>> isNeeded) {
+        synchronized (lock) {
+            entries.computeIfAbsent(move, Entry::new).isNeeded = isNeeded;
+        }
+    }
+
+    private void expire(String move) {
+        Supplier<CompletionStage<Boolean>> isNeeded;
+        synchronized (lock) {
+            Entry entry = entries.get(move);
+            isNeeded = entry == null ? null : entry.isNeeded;
+            if (entry == null || isNeeded == null) {
+                remove(move);
+                return;
+            }
+            entry.expiry = timers.after(lifetime, () -> expire(move));
+        }
+        isNeeded.get().thenAccept(needed -> {
+            if (!needed) {
+                remove(move);
+            }
+        });
     }
 
     /** Returns the encoded session state for a move to the node that requests it. */
@@ -55,9 +90,11 @@ final class MigratedSessionStateCache {
         });
     }
 
+    /** Returns whether the state of a move is ready or retained. A request alone does not count. */
     boolean contains(String move) {
         synchronized (lock) {
-            return entries.containsKey(move);
+            Entry entry = entries.get(move);
+            return entry != null && (entry.isNeeded != null || entry.state.isDone());
         }
     }
 
@@ -78,7 +115,7 @@ final class MigratedSessionStateCache {
         synchronized (lock) {
             Entry entry = entries.remove(move);
             if (entry != null) {
-                entry.expiry().cancel();
+                entry.expiry.cancel();
             }
             Integer bytes = fetchedOldestFirst.remove(move);
             if (bytes != null) {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -83,7 +84,7 @@ final class ReplicaStore implements SessionReplicas {
      *
      * @param committed the sequence number of the client's last room message in the log before the move
      */
-    private record Departure(String moveId, long index, NodeId source, int committed) {}
+    private record Departure(Binding session, String moveId, long index, NodeId source, int committed) {}
 
     private final Map<String, Departure> departures = new ConcurrentHashMap<>();
 
@@ -120,9 +121,9 @@ final class ReplicaStore implements SessionReplicas {
         this.timers = timers;
         this.limits = limits;
         this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
-        this.expected = new ExpectedReplicas(budget, priorities, timers);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
         this.handovers = new HandoverStates(cluster, router, timers, budget.limit());
+        this.expected = new ExpectedReplicas(budget, priorities, timers, handovers::isMoving);
         this.lost = new LostNodes(cluster);
     }
 
@@ -426,6 +427,7 @@ final class ReplicaStore implements SessionReplicas {
         SessionReplica earlier = removeReplica(session);
         boolean hasEarlier = false;
         if (earlier != null && departure != null && departure.moveId.equals(move.id())) {
+            handovers.promise(departure.moveId, departure.session);
             provide(session, earlier, departure);
             hasEarlier = true;
         }
@@ -455,7 +457,8 @@ final class ReplicaStore implements SessionReplicas {
                 outdated.add(session); // This node has been replaced as the standby.
             } else if (before.node().equals(source) && !outdated.contains(session)) {
                 departures.put(
-                        session, new Departure(move.id(), move.index(), before.node(), router.lastCommitted(session)));
+                        session,
+                        new Departure(before, move.id(), move.index(), before.node(), router.lastCommitted(session)));
             }
             return;
         }
@@ -465,19 +468,21 @@ final class ReplicaStore implements SessionReplicas {
         // still has the object.
         if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
+            handovers.promise(move.id(), before);
             fromLog.now(local.loop(), () -> {
                 ReplicaWriter.of(local).stopFollowingLog();
                 local.lifecycle().whenRestored(() -> handovers.provide(move.id(), local, committed));
             });
         } else if (before.waiting() && source != null) {
             // The replica follows the log until it is handed over, because the new node may fail before that.
-            handOverWhenDrained(session, new Departure(move.id(), move.index(), source, committed), false);
+            handOverWhenDrained(session, new Departure(before, move.id(), move.index(), source, committed), false);
         } else {
             handovers.refuse(move.id());
         }
     }
 
-    /** Returns the replica of a session whose node was lost before it had handed the session over in this move. */
+    /** Returns the state that this node provides for a move that it has applied. On a standby, that is the replica of a session whose
+     * node was lost before it had handed the session over. */
     CompletionStage<byte[]> handOverReplica(String moveId) {
         String session = SessionMove.sessionOf(moveId);
         Departure departure = departures.get(session);
@@ -491,6 +496,7 @@ final class ReplicaStore implements SessionReplicas {
 
     /** @param isFirstMove whether no other move has followed the replica's last change, so that it cannot be outdated */
     private void handOverWhenDrained(String session, Departure move, boolean isFirstMove) {
+        handovers.promise(move.moveId, move.session);
         // This node may next expect a snapshot from the session's new node.
         SessionReplica collected = expected.remove(session, move.source);
         awaitingFrames.put(session, move);
@@ -620,7 +626,8 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     private void removeUnused() {
-        Set<SessionReplica> found = Collections.newSetFromMap(new IdentityHashMap<>());
+        Set<SessionReplica> found = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+        Map<SessionReplica, Binding> departed = new LinkedHashMap<>();
         Map<NodeId, Boolean> elsewhere = new HashMap<>();
         if (cluster.hasValidLease()) {
             replicas.removeIf((session, replica) -> {
@@ -630,12 +637,22 @@ final class ReplicaStore implements SessionReplicas {
                                 && !awaitingFrames.containsKey(session)
                                 && elsewhere.computeIfAbsent(binding.node(), this::replicatesElsewhere));
                 if (isUnused && !unused.contains(replica)) {
-                    found.add(replica);
+                    if (binding != null && departures.containsKey(session)) {
+                        departed.put(replica, binding);
+                    } else {
+                        found.add(replica);
+                    }
                     return false;
                 }
                 return isUnused;
             });
         }
+        // The previous node of a session may still fail before it has handed the session over.
+        departed.forEach((replica, binding) -> handovers.isMoving(binding).thenAccept(isMoving -> {
+            if (!isMoving) {
+                found.add(replica);
+            }
+        }));
         unused = found;
     }
 

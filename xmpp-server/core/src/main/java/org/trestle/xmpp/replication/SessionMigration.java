@@ -19,7 +19,6 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.CommandInFlightException;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.StanzaError;
@@ -84,13 +83,13 @@ final class SessionMigration implements RemoteResumption {
         this.fallback = new HandoverFallback(cluster, replicator, timers);
     }
 
-    void nodeLost(NodeId node) {
-        fallback.nodeLost(node);
+    void nodeLost() {
+        fallback.nodeLost();
     }
 
     /** Fetches the state before a move again, because the session's new node has failed before it had replicated it. */
     CompletionStage<SessionReplica> fetchAgain(SessionMove move) {
-        return fallback.guardAgain(move, replicator.fetch(move, false));
+        return fallback.fetch(move, false);
     }
 
     @Override
@@ -330,15 +329,27 @@ final class SessionMigration implements RemoteResumption {
         } else if (now.waiting()) {
             location.complete(Optional.of(now));
         } else if (timers.nanos() - deadlineNanos >= 0) {
-            if (denied.get()) {
-                location.complete(Optional.empty());
-            } else {
-                // The session may still exist, so the client must keep its resumption ID and retry.
-                location.completeExceptionally(new ClusterUnavailableException("the session's node does not answer"));
-            }
+            // A denial counts only if this node's directory is current, because the session may have left that node.
+            CompletionStage<Boolean> hasEnded = denied.get() && !location.isDone()
+                    ? cluster.tables().barrier().handle((applied, failure) -> failure == null && isUnchanged(now))
+                    : CompletableFuture.completedFuture(false);
+            hasEnded.thenAccept(ended -> {
+                if (ended) {
+                    location.complete(Optional.empty());
+                } else {
+                    // The session may still exist, so the client must keep its resumption ID and retry.
+                    location.completeExceptionally(
+                            new ClusterUnavailableException("the session's node does not answer"));
+                }
+            });
         } else if (!location.isDone()) {
             timers.after(POLL_INTERVAL, () -> pollDirectory(knownBinding, deadlineNanos, location, denied));
         }
+    }
+
+    private boolean isUnchanged(Binding seen) {
+        Binding now = cluster.directory().binding(seen.account(), seen.resource());
+        return now == null || (now.node().equals(seen.node()) && !now.waiting());
     }
 
     /**
@@ -366,7 +377,7 @@ final class SessionMigration implements RemoteResumption {
 
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
-            fallback.guard(move, replicator.fetch(move, before.waiting())).whenComplete((replica, failed) -> {
+            fallback.fetch(move, before.waiting()).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);
                 } else if (!before.waiting() && replicator.store().lost().isLostAfter(move.from(), move.index())) {

@@ -138,7 +138,14 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("this node's link to its standby is impaired"));
             }
-            boolean isHosted = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
+            Endpoint local = endpoints.get(text(session));
+            if (endpoints.isExpected(text(session))
+                    || (local instanceof ClientSession moving && moving.isRestoring() && !moving.isResumable())) {
+                // A client that is told for long enough that its session is not here logs in again.
+                return CompletableFuture.failedFuture(
+                        new IllegalStateException("the session is still moving to this node"));
+            }
+            boolean isHosted = local instanceof ClientSession here && here.isResumable();
             return CompletableFuture.completedFuture(new byte[] {(byte) (isHosted ? 1 : 0)});
         });
     }
@@ -587,33 +594,17 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     CompletionStage<SessionReplica> fetch(SessionMove of, boolean isReplica) {
         NodeId node = of.from();
         String move = of.id();
-        long since = timers.nanos();
         CompletionStage<byte[]> answer;
         if (node.equals(cluster.self())) {
             answer = store.handovers().fetch(move);
         } else if (isReplica && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
             // Only replicas are fetched in batches. A live session may take long to hand over, and would delay the
             // others.
-            answer = batches.fetch(node, move).exceptionallyCompose(omitted -> fetchWithRetries(node, move, since));
+            answer = batches.fetch(node, move).exceptionallyCompose(omitted -> attempt(node, move, MAX_FETCH_ATTEMPTS));
         } else {
-            answer = fetchWithRetries(node, move, since);
+            answer = attempt(node, move, MAX_FETCH_ATTEMPTS);
         }
         return answer.thenApply(SessionReplica::readHandover);
-    }
-
-    /**
-     * Fetches a moving session's state from its previous node. If that fails while this node has no valid lease, the
-     * fetch is retried for up to {@link HandoverStates#RETENTION}, which is how long the previous node keeps the
-     * state.
-     */
-    private CompletionStage<byte[]> fetchWithRetries(NodeId node, String move, long since) {
-        return Retry.when(
-                timers,
-                Retry.PAUSE,
-                () -> attempt(node, move, MAX_FETCH_ATTEMPTS),
-                failed -> !closed
-                        && !cluster.hasValidLease()
-                        && timers.nanos() - since <= HandoverStates.RETENTION.toNanos());
     }
 
     /**
@@ -627,7 +618,17 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     /** Asks a node whether it hosts the session. Fails if the node does not answer. */
     CompletionStage<Boolean> hostsSession(NodeId node, String session) {
-        return call(node, HOSTS_SUBJECT, session).thenApply(answer -> answer.length == 1 && answer[0] == 1);
+        return hostsSession(cluster, node, session);
+    }
+
+    static CompletionStage<Boolean> hostsSession(Cluster cluster, NodeId node, String session) {
+        return cluster.rpc()
+                .call(node, HOSTS_SUBJECT, session.getBytes(StandardCharsets.UTF_8))
+                .thenApply(answer -> answer.length == 1 && answer[0] == 1);
+    }
+
+    boolean isClosed() {
+        return closed;
     }
 
     private CompletionStage<byte[]> call(NodeId node, String subject, String session) {

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.time.Timers;
+import org.trestle.server.ManualTimers;
 
 final class MigratedSessionStateCacheTest {
     private static final Timers STOPPED_CLOCK = new Timers() {
@@ -26,6 +28,20 @@ final class MigratedSessionStateCacheTest {
             return () -> {};
         }
     };
+
+    @Test
+    void aStateOutlivesItsLifetimeOnlyWhileItIsNeeded() {
+        ManualTimers timers = new ManualTimers();
+        MigratedSessionStateCache cache = new MigratedSessionStateCache(timers, Duration.ofSeconds(30), 1500);
+        CompletableFuture<Boolean> unanswered = new CompletableFuture<>();
+        cache.retain("slow", () -> unanswered);
+        cache.fetch("requested");
+        assertFalse(cache.contains("requested"));
+        timers.advance(Duration.ofMinutes(5));
+        assertTrue(cache.contains("slow"));
+        unanswered.complete(false);
+        assertFalse(cache.contains("slow"));
+    }
 
     @Test
     void onlyStateThatWasFetchedIsEvicted() {

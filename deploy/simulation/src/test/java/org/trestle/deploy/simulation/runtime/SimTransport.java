@@ -21,6 +21,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
@@ -221,7 +222,8 @@ public final class SimTransport implements PeerTransport {
                                 recordCopies(target, value);
                                 answer.complete(value);
                             } else {
-                                fail(answer, PeerException.Kind.FAILED);
+                                answer.completeExceptionally(
+                                        new PeerException(PeerException.Kind.FAILED, FailureCauses.describe(failure)));
                             }
                         })));
         return answer;
