@@ -381,7 +381,10 @@ final class EventLoopFrameSender {
         reclaimEndedLinks();
         boolean waits = false;
         for (OutgoingFrames link : links.values()) {
-            link.check(bus.isWritable(link.node()), bus.nanos());
+            if (link.isOverdue(bus.nanos())) {
+                handleOverdue(link);
+            }
+            link.check(bus.isWritable(link.node()));
             waits |= !link.retainsNothing();
         }
         returnFrames();
@@ -392,6 +395,15 @@ final class EventLoopFrameSender {
         }
         if (waits || !toReturn.isEmpty() || !awaited.isEmpty()) {
             scheduleCheck();
+        }
+    }
+
+    /** The receiver may have the only other copy of these frames, so a timeout must not discard them. */
+    private void handleOverdue(OutgoingFrames link) {
+        if (!bus.expectsSecondAcknowledgements()) {
+            link.discardOverdue(bus.nanos());
+        } else if (link.isEmpty()) {
+            requestAcknowledgement(link);
         }
     }
 

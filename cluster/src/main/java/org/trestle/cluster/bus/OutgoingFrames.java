@@ -28,10 +28,10 @@ final class OutgoingFrames {
     private static final int MAX_CHECKS_WITHOUT_ACK = 4;
 
     /**
-     * Acknowledged frames are retained at most this long, because earlier releases never send the
-     * {@linkplain FrameHeader#PASSED second acknowledgement} that releases them.
+     * After this time, the {@linkplain FrameHeader#PASSED second acknowledgement} of a frame is overdue. It was lost, the
+     * receiver is stuck, or the receiver runs an early release that never sends one.
      */
-    private static final long MAX_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long SECOND_ACK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private record Urgent(long number, Runnable acked) {}
 
@@ -219,14 +219,23 @@ final class OutgoingFrames {
         }
     }
 
-    /**
-     * Retransmits frames that appear to be lost and drops expired ones. Call it periodically while frames are retained.
-     * {@code open} is true if the link is writable.
-     */
-    void check(boolean open, long now) {
-        while (!acked.isEmpty() && now - acked.element().at > MAX_RETENTION_NANOS) {
+    /** Returns whether the second acknowledgement of a retained frame is overdue. */
+    boolean isOverdue(long now) {
+        return !acked.isEmpty() && now - acked.element().at > SECOND_ACK_TIMEOUT_NANOS;
+    }
+
+    /** Discards the frames whose second acknowledgement is overdue, for a receiver that may never send it. */
+    void discardOverdue(long now) {
+        while (isOverdue(now)) {
             forgetOldest();
         }
+    }
+
+    /**
+     * Retransmits frames that appear to be lost. Call it periodically while frames are retained. {@code open} is true if
+     * the link is writable.
+     */
+    void check(boolean open) {
         if (!open || unacknowledged.isEmpty()) {
             return;
         }

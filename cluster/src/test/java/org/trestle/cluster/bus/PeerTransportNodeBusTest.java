@@ -449,12 +449,26 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void aLostSecondAcknowledgementIsRequestedAgain() {
+        a.bus.send(B, number(0));
+        pass(80);
+        network.cut(A, B);
+        pass(1_000);
+        network.heal();
+        pass(31_000);
+        members.ended.add(20L);
+        pass(100);
+        assertEquals(List.of(), a.acknowledged);
+        assertEquals(List.of(), a.returned);
+    }
+
+    @Test
     void oldFramesThatWereNotForwardedAreReturned() {
         new End(C);
         network.cut(B, C);
         b.bus.receive((from, frame) -> b.bus.sendOrQueue(C, frame.copy()));
         a.bus.send(B, number(0));
-        pass(12_000);
+        pass(120_000);
         members.ended.add(20L);
         pass(100);
         assertEquals(List.of(0), a.acknowledged);
