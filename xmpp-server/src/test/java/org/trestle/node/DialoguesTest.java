@@ -178,6 +178,9 @@ final class DialoguesTest {
             case "this node is a clone" -> node.machines.becomeClone();
             case "the second node has a wrong MTU" -> node.status = TestClusterStatuses.withWrongMtu(FakeNode.SECOND);
             case "this node has a wrong MTU" -> node.status = TestClusterStatuses.withWrongMtu(FakeNode.SELF);
+            case "the second node has a stuck thread" ->
+                node.status = TestClusterStatuses.withStuckThread(FakeNode.SECOND);
+            case "this node has a stuck thread" -> node.status = TestClusterStatuses.withStuckThread(FakeNode.SELF);
             case "all addresses have changed" -> node.machines.moveAll();
             case "three nodes up" -> node.status = TestClusterStatuses.allUp(FakeNode.SELF);
             case "follower" ->

@@ -130,6 +130,32 @@ final class TestClusterStatuses {
                 new ClusterIdentity("09d3d6f97b7b", Instant.parse("2026-11-12T15:30:00Z"), Duration.ofDays(9)));
     }
 
+    /** The third node leads, and {@code out} has given up its clients. */
+    static ClusterStatus withStuckThread(NodeId out) {
+        List<ClusterStatus.Peer> peers = new ArrayList<>();
+        for (NodeId id : List.of(FakeNode.SELF, FakeNode.SECOND, FakeNode.THIRD)) {
+            ClusterStatus.Peer peer = peer(id, peers.size() + 1, true, Duration.ZERO);
+            peers.add(
+                    !id.equals(out)
+                            ? peer
+                            : new ClusterStatus.Peer(
+                                    id,
+                                    peer.name(),
+                                    peer.cluster(),
+                                    peer.client(),
+                                    true,
+                                    false,
+                                    Duration.ZERO,
+                                    false,
+                                    Placement.NONE,
+                                    null,
+                                    null,
+                                    "raft-apply"));
+        }
+        NodeRole role = out.equals(FakeNode.SELF) ? NodeRole.NO_QUORUM : NodeRole.FOLLOWER;
+        return new ClusterStatus(FakeNode.SELF, true, role, 4, FakeNode.THIRD, null, null, 1234, peers);
+    }
+
     static ClusterStatus allUp(NodeId leader) {
         ClusterStatus three = three(leader.equals(FakeNode.SELF) ? NodeRole.LEADER : NodeRole.FOLLOWER, leader, true);
         return new ClusterStatus(

@@ -15,8 +15,8 @@ import org.trestle.base.address.NodeAddress;
  * @param sinceLeaderChange time since this node saw the leader change, or null if it never did
  * @param commitIndex the highest log index known to be committed
  * @param peers every member exactly once, including this node, ordered by address
- * @param notice a message to the operator about this node (it was removed, is still joining, or its disk has
- *     stalled), or null
+ * @param notice a message to the operator about this node (it was removed, is still joining, its disk has
+ *     stalled, or a thread is stuck), or null
  * @param state the memory usage of the replicated state, or null if the node currently has no state
  * @param fork the two histories, or null if this node knows only one
  * @param clones the running clones of members, including this node if it is one
@@ -57,6 +57,8 @@ public record ClusterStatus(
      * @param placement its site, and whether it is a witness
      * @param roundTrip the shortest recent round-trip time from this node; null for this node and while it is unknown
      * @param dialFailure why this node cannot connect to the member; null if it can, or if the cause is unknown
+     * @param stuckThread the name of a thread of the member that makes no progress, or null. If the member has given up its
+     *     clients for that reason, it is not up
      */
     public record Peer(
             NodeId id,
@@ -69,7 +71,36 @@ public record ClusterStatus(
             boolean diskStalled,
             Placement placement,
             @Nullable Duration roundTrip,
-            @Nullable DialFailure dialFailure) {
+            @Nullable DialFailure dialFailure,
+            @Nullable String stuckThread) {
+
+        /** Creates a member that has no stuck thread. */
+        public Peer(
+                NodeId id,
+                String name,
+                NodeAddress cluster,
+                NodeAddress client,
+                boolean voting,
+                boolean up,
+                @Nullable Duration lastHeard,
+                boolean diskStalled,
+                Placement placement,
+                @Nullable Duration roundTrip,
+                @Nullable DialFailure dialFailure) {
+            this(
+                    id,
+                    name,
+                    cluster,
+                    client,
+                    voting,
+                    up,
+                    lastHeard,
+                    diskStalled,
+                    placement,
+                    roundTrip,
+                    dialFailure,
+                    null);
+        }
         /** Creates a member to which no connection has failed. */
         public Peer(
                 NodeId id,
@@ -228,15 +259,20 @@ public record ClusterStatus(
         return peers.stream().anyMatch(peer -> peer.id().equals(self) && peer.diskStalled());
     }
 
+    /** Returns whether a thread of this node makes no progress. */
+    public boolean hasStuckThread() {
+        return peers.stream().anyMatch(peer -> peer.id().equals(self) && peer.stuckThread() != null);
+    }
+
     /** Returns whether the member runs, but has given up its clients because of a broken link. */
     public boolean isOutForLink(NodeId member) {
         return brokenLinks.stream()
                 .anyMatch(link -> link.withdrawn() && link.node().equals(member));
     }
 
-    /** Returns whether this node has a stalled disk or a broken link, so that it may refuse clients despite a quorum. */
+    /** Returns whether this node has a stalled disk, a stuck thread or a broken link, so that it may refuse clients despite a quorum. */
     public boolean isImpaired() {
-        return diskStalled() || isOutForLink(self);
+        return diskStalled() || hasStuckThread() || isOutForLink(self);
     }
 
     /** Returns the members that can serve clients and have a store, which are all but the witnesses. */

@@ -9,6 +9,8 @@ public enum NodeDownReason {
     DISK_FULL,
     /** The node gave up its clients because its disk made no progress. */
     DISK_STALLED,
+    /** The node gave up its clients because one of its threads made no progress. */
+    THREAD_STUCK,
     /** The node gave up its clients because it could not exchange data with another node. */
     LINK_BROKEN,
     /** The node was shut down gracefully. */

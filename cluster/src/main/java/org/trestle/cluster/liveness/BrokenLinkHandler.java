@@ -60,7 +60,7 @@ public final class BrokenLinkHandler {
     private final Liveness liveness;
     private final Duration lease;
     private final Executor loop;
-    private final Consumer<Boolean> suspendRaft;
+    private final LeaderResignation resignation;
     private final LinkProber prober;
     private final BrokenLinkArbiter arbiter;
     private final Map<NodeId, Rival> rivals = new TreeMap<>();
@@ -71,7 +71,6 @@ public final class BrokenLinkHandler {
     private int earlierWithdrawals;
     private Duration inServiceFor = STABLE_TIME;
     private boolean hasReported;
-    private boolean hasTriedTransfer;
 
     /** @param suspendRaft receives whether this node's Raft traffic is to be dropped */
     public BrokenLinkHandler(
@@ -89,7 +88,7 @@ public final class BrokenLinkHandler {
         this.liveness = liveness;
         this.lease = liveness.timing().lease();
         this.loop = loop;
-        this.suspendRaft = suspendRaft;
+        resignation = new LeaderResignation(log, suspendRaft);
         prober = new LinkProber(transport, members, liveness.timing(), loop);
         arbiter = new BrokenLinkArbiter(transport.self(), members, standbys, liveness.timing(), timers);
         transport.handle(
@@ -248,17 +247,9 @@ public final class BrokenLinkHandler {
         }
     }
 
-    /**
-     * A node that is out of service must not lead, because a member that serves would get no entries. The transfer itself
-     * can fail for that reason, so the node forces an election if it still leads in the next round.
-     */
+    /** A node that is out of service must not lead, because a member that serves would get no entries. */
     private void avoidLeadership() {
-        boolean mustResign = isElected() && (!rivals.isEmpty() || cannotCommitFirstEntry());
-        suspendRaft.accept(mustResign && hasTriedTransfer);
-        if (mustResign && !hasTriedTransfer) {
-            log.transferLeadership();
-        }
-        hasTriedTransfer = mustResign;
+        resignation.round(isElected() && (!rivals.isEmpty() || cannotCommitFirstEntry()));
     }
 
     /** Includes a leader that has not committed its first entry, which a broken link may prevent forever. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -83,7 +84,7 @@ public final class Liveness implements AutoCloseable {
     private volatile boolean knownToLead;
     private volatile boolean withdrawn;
     private long withdrawnSince;
-    private volatile Consumer<Duration> pingRoundTask = interval -> {};
+    private final List<Consumer<Duration>> pingRoundTasks = new CopyOnWriteArrayList<>();
     private long lastEpoch = NONE;
     private boolean announcing;
     private boolean heardQuorum;
@@ -103,7 +104,8 @@ public final class Liveness implements AutoCloseable {
     /**
      * Describes how this node fenced itself, which ended its epoch.
      *
-     * @param reason whether it was cut off, its own process was paused, its disk had stalled, or a link was broken
+     * @param reason whether it was cut off, its own process was paused, its disk had stalled, a thread was stuck, or a
+     *     link was broken
      * @param silence the time since its last quorum contact
      */
     public record Fence(long epoch, NodeDownReason reason, Duration silence) {}
@@ -180,7 +182,7 @@ public final class Liveness implements AutoCloseable {
             // Report this node's applied index in every ping round, because a member that has just joined has not asked
             // for such reports yet.
             reportApplied();
-            pingRoundTask.accept(pingInterval);
+            pingRoundTasks.forEach(task -> task.accept(pingInterval));
             round = now + pingInterval.toNanos();
         }
         evaluate();
@@ -374,14 +376,14 @@ public final class Liveness implements AutoCloseable {
 
     /** Passes the ping interval to {@code task} in every ping round, on the control executor. */
     void onPingRound(Consumer<Duration> task) {
-        pingRoundTask = task;
+        pingRoundTasks.add(task);
     }
 
     LeaseTiming timing() {
         return lease;
     }
 
-    /** Returns whether this node has given up its clients because of a stalled disk or a broken link. */
+    /** Returns whether this node has given up its clients because of a stalled disk, a stuck thread or a broken link. */
     public boolean isWithdrawn() {
         return withdrawn;
     }

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.loop.WatchedThread;
 import org.trestle.cluster.api.FlushTimes;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
@@ -76,6 +77,12 @@ public interface ReplicatedLog {
         return on ? transferLeadership() : CompletableFuture.completedFuture(null);
     }
 
+    /**
+     * Sets whether this node is unfit to lead. It then declines a transfer of leadership and lets others win elections, whatever
+     * {@link #avoidLeadership} has set.
+     */
+    default void setImpaired(boolean on) {}
+
     /** Tells the log where its members are. Until then, it treats them as {@linkplain MemberTopology#FLAT equal}. */
     default void setTopology(MemberTopology topology) {}
 
@@ -113,6 +120,11 @@ public interface ReplicatedLog {
 
     /** Returns the threads that block when the log's disk stalls. */
     default List<Thread> diskThreads() {
+        return List.of();
+    }
+
+    /** Returns the threads that append and apply entries, for a watchdog. */
+    default List<WatchedThread> watchedThreads() {
         return List.of();
     }
 

@@ -353,7 +353,8 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
 
     @Override
     public boolean serving() {
-        return components.serving().serving();
+        // The event loop that notifies the listeners may be the stuck thread.
+        return components.serving().serving() && !host.isOutForStuckThread();
     }
 
     @Override

@@ -108,7 +108,7 @@ final class ClusterStatusBuilder {
         if (localMember.joining() && !votes) {
             return NodeRole.JOINING;
         }
-        if (!components.serving().serving()) {
+        if (!components.serving().serving() || localMember.stuckThreads().isWithdrawn()) {
             return NodeRole.NO_QUORUM;
         }
         if (log.leading()) {
@@ -149,7 +149,9 @@ final class ClusterStatusBuilder {
                 Duration.ZERO,
                 stalled,
                 settings.placement(),
-                null);
+                null,
+                null,
+                localMember == null ? null : localMember.stuckThreads().stuckThreadOf(self));
     }
 
     private static Peer peer(LocalClusterMember localMember, NodeId id, boolean voting) {
@@ -174,7 +176,8 @@ final class ClusterStatusBuilder {
                 stalled,
                 localMember.placementOf(id),
                 liveness.roundTrip(id),
-                up ? null : localMember.dialFailure(id));
+                up ? null : localMember.dialFailure(id),
+                localMember.stuckThreads().stuckThreadOf(id));
     }
 
     /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,7 @@ import org.trestle.cluster.liveness.BrokenLinkHandler;
 import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.liveness.StuckThreadHandler;
 import org.trestle.cluster.log.DiskFullPeerNotifier;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
@@ -74,6 +76,7 @@ final class LocalClusterMember {
     private final StaleStateGuard guard;
     private final DiskStallHandler diskStalls;
     private final BrokenLinkHandler brokenLinks;
+    private final StuckThreadHandler stuckThreads;
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
     private final LeaderTracker leaders;
@@ -158,6 +161,16 @@ final class LocalClusterMember {
                 components.timers(),
                 control,
                 raftSuspension.newSwitch());
+        stuckThreads = new StuckThreadHandler(
+                transport.control(),
+                log,
+                members,
+                liveness,
+                components.timers(),
+                Stream.concat(components.links().watchedLoops().stream(), log.watchedThreads().stream())
+                        .toList(),
+                () -> components.standbys().acceptsReplicas(identity.node()) && !diskStalls.isStalled(identity.node()),
+                raftSuspension.newSwitch());
         leaders = new LeaderTracker(
                 components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);
         bus = new PeerTransportNodeBus(
@@ -188,6 +201,7 @@ final class LocalClusterMember {
                 liveness,
                 diskStalls,
                 brokenLinks,
+                stuckThreads,
                 components.listeners());
         DiskFullPeerNotifier.onReceived(transport, reporter::diskFull);
         subscriptions.add(liveness.onServing(reporter::serving));
@@ -428,6 +442,10 @@ final class LocalClusterMember {
         return brokenLinks;
     }
 
+    StuckThreadHandler stuckThreads() {
+        return stuckThreads;
+    }
+
     DiskStallHandler diskStalls() {
         return diskStalls;
     }
@@ -462,7 +480,7 @@ final class LocalClusterMember {
         return joining;
     }
 
-    /** Describes a takeover, a stalled disk, or why this node and its cluster reject each other. Otherwise returns an empty string. */
+    /** Describes a takeover, a stalled disk, a stuck thread, or why this node and its cluster reject each other. Otherwise returns an empty string. */
     String problem() {
         String takeover = guard.notice();
         if (takeover != null) {
@@ -471,6 +489,10 @@ final class LocalClusterMember {
         String stall = diskStalls.notice();
         if (stall != null) {
             return stall;
+        }
+        String stuck = stuckThreads.notice();
+        if (stuck != null) {
+            return stuck;
         }
         String swap = liveness.serving() ? null : swapGuard.problem();
         if (swap != null) {

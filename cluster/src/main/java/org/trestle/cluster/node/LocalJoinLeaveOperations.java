@@ -212,6 +212,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
         return now != null && now.liveness().isWithdrawn();
     }
 
+    boolean isOutForStuckThread() {
+        LocalClusterMember now = currentMember;
+        return now != null && now.stuckThreads().isWithdrawn();
+    }
+
     void keepSessionsAfterFencing(boolean keep) {
         LocalClusterMember now = currentMember;
         if (now != null) {

@@ -8,6 +8,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.liveness.BrokenLinkHandler;
 import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.liveness.StuckThreadHandler;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.MemberStatusListener;
@@ -20,6 +21,7 @@ record MemberEventReporter(
         Liveness liveness,
         DiskStallHandler diskStalls,
         BrokenLinkHandler brokenLinks,
+        StuckThreadHandler stuckThreads,
         ClusterListener listener)
         implements MemberStatusListener {
 
@@ -35,11 +37,18 @@ record MemberEventReporter(
         // Report only the loss of other members. This node reports its own outage when it fences itself, because it
         // knows the precise reason then.
         if (!node.equals(self)) {
-            NodeDownReason reason = diskStalls.isStalled(node)
-                    ? NodeDownReason.DISK_STALLED
-                    : brokenLinks.isWithdrawn(node) ? NodeDownReason.LINK_BROKEN : liveness.downReason(node, epoch);
-            listener.nodeDown(node, member.name(), epoch, reason, silence(node));
+            listener.nodeDown(node, member.name(), epoch, downReason(node, epoch), silence(node));
         }
+    }
+
+    private NodeDownReason downReason(NodeId node, long epoch) {
+        if (diskStalls.isStalled(node)) {
+            return NodeDownReason.DISK_STALLED;
+        }
+        if (stuckThreads.stuckThreadOf(node) != null) {
+            return NodeDownReason.THREAD_STUCK;
+        }
+        return brokenLinks.isWithdrawn(node) ? NodeDownReason.LINK_BROKEN : liveness.downReason(node, epoch);
     }
 
     @Override

@@ -6,10 +6,13 @@ import io.netty.channel.EventLoopGroup;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
+import org.trestle.base.loop.WatchedThread;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.membership.NonMemberClient;
 import org.trestle.cluster.pki.TrustBundle;
@@ -69,6 +72,14 @@ final class NettyTransportFactory implements TransportFactory {
     @Override
     public EventLoop control() {
         return threads.control();
+    }
+
+    @Override
+    public List<WatchedThread> watchedLoops() {
+        return StreamSupport.stream(loops.spliterator(), false)
+                .filter(WatchedThread.class::isInstance)
+                .map(WatchedThread.class::cast)
+                .toList();
     }
 
     @Override

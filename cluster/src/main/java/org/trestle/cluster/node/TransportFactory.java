@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.trestle.base.loop.WatchedThread;
 import org.trestle.cluster.membership.NonMemberClient;
 import org.trestle.cluster.membership.TrustBundleStore;
 import org.trestle.cluster.transport.PeerTransport;
@@ -48,6 +49,9 @@ interface TransportFactory extends AutoCloseable {
 
     /** The event loop of the control plane, which must not run client work. */
     EventLoop control();
+
+    /** Returns the clients' event loops whose progress can be observed. */
+    List<WatchedThread> watchedLoops();
 
     @Override
     void close();

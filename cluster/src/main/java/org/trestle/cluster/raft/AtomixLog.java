@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.loop.WatchedThread;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.FlushTimes;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -583,6 +584,15 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     @Override
+    public List<WatchedThread> watchedThreads() {
+        List<WatchedThread> watched = List.of(
+                new ProbedLogThread(raft.getServiceManager().executor(), applied::index),
+                new ProbedLogThread(raft.getThreadContext(), () -> 0));
+        watched.forEach(thread -> thread.execute(() -> {})); // The first probe identifies the thread.
+        return watched;
+    }
+
+    @Override
     public FlushTimes flushTimes() {
         return flusher.durations().summary();
     }
@@ -620,6 +630,11 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public void resignIfOthersCanFlush() {
         blockedLeader.resignIfOthersCanFlush(() -> true);
+    }
+
+    @Override
+    public void setImpaired(boolean on) {
+        avoidance.setImpaired(on);
     }
 
     @Override

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps a witness, or a node that is about to stop, from leading unless no other node can. The node suppresses its own candidacy at
+ * Keeps a witness, or a node that is impaired or about to stop, from leading unless no other node can. The node suppresses its own candidacy at
  * the start of an election, and transfers leadership if it is elected anyway. Runs on the Raft thread, except for
- * {@link #set}, which is thread-safe.
+ * {@link #set} and {@link #setImpaired}, which are thread-safe.
  */
 final class LeadershipAvoidance {
     /**
@@ -20,6 +20,7 @@ final class LeadershipAvoidance {
     private final BooleanSupplier witness;
     private final long abstainNanos;
     private volatile boolean on;
+    private volatile boolean impaired;
     private long began;
     private boolean asked;
     private boolean needed;
@@ -36,8 +37,12 @@ final class LeadershipAvoidance {
         on = avoid;
     }
 
+    void setImpaired(boolean now) {
+        impaired = now;
+    }
+
     boolean isOn() {
-        return on || isWitness();
+        return on || impaired || isWitness();
     }
 
     boolean isWitness() {

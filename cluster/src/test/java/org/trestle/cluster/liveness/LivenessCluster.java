@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.trestle.base.loop.WatchedThread;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment;
@@ -104,7 +106,7 @@ final class LivenessCluster {
                 .allMatch(process -> process.liveness().serving());
     }
 
-    boolean within(Duration limit, java.util.function.BooleanSupplier condition) {
+    boolean within(Duration limit, BooleanSupplier condition) {
         return cluster.timers().advanceUntil(condition, limit);
     }
 
@@ -146,6 +148,20 @@ final class LivenessCluster {
                     }
                 });
         processes.put(node.id(), new Process(node, liveness, links, bus, received, serving));
+    }
+
+    /** Lets a process watch a thread. */
+    StuckThreadHandler watch(Process process, WatchedThread thread, BooleanSupplier acceptsClients) {
+        TestNode node = process.node();
+        return new StuckThreadHandler(
+                node.transport(),
+                node.log(),
+                new View(node),
+                process.liveness(),
+                node.process(),
+                List.of(thread),
+                acceptsClients,
+                suspended -> {});
     }
 
     private ReplicatedLog withUnsettledLeader(ReplicatedLog log) {

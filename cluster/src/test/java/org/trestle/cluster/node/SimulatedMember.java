@@ -13,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.loop.WatchedThread;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -40,6 +41,7 @@ import org.trestle.cluster.liveness.BrokenLinkHandler;
 import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.liveness.StuckThreadHandler;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
@@ -77,7 +79,8 @@ public final class SimulatedMember implements Cluster {
             ClusterClock timers,
             MeterRegistry metrics,
             int level,
-            Placement placement) {}
+            Placement placement,
+            List<? extends WatchedThread> threads) {}
 
     /** Opens the log of a member, which must exchange no messages while it is suspended. */
     public interface LogOpener {
@@ -98,6 +101,7 @@ public final class SimulatedMember implements Cluster {
     private final Liveness liveness;
     private final DiskStallHandler diskStalls;
     private final BrokenLinkHandler brokenLinks;
+    private final StuckThreadHandler stuckThreads;
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
     private final ClockSynchronizer time;
@@ -155,6 +159,15 @@ public final class SimulatedMember implements Cluster {
                 environment.timers,
                 environment.control,
                 raftSuspension.newSwitch());
+        stuckThreads = new StuckThreadHandler(
+                transport.control(),
+                log,
+                members,
+                liveness,
+                environment.timers,
+                environment.threads,
+                () -> standbys.acceptsReplicas(self()) && !diskStalls.isStalled(self()),
+                raftSuspension.newSwitch());
         bus = new PeerTransportNodeBus(
                 new SuspendableTransport(transport, liveness::isLeaseInDoubt),
                 members,
@@ -168,7 +181,7 @@ public final class SimulatedMember implements Cluster {
         liveness.onServing(serving::set);
         liveness.onServing(now -> bus.checkEpochs());
         MemberEventReporter reporter = new MemberEventReporter(
-                self(), environment.record.name(), state, liveness, diskStalls, brokenLinks, listeners);
+                self(), environment.record.name(), state, liveness, diskStalls, brokenLinks, stuckThreads, listeners);
         liveness.onServing(reporter::serving);
         state.onNodes(reporter);
         state.onNodes(new MemberStatusListener() {
@@ -265,7 +278,9 @@ public final class SimulatedMember implements Cluster {
                     isSelf ? Duration.ZERO : liveness.sinceHeard(member.id()),
                     diskStalls.isStalled(member.id()),
                     state.placementOf(member.id()),
-                    liveness.roundTrip(member.id())));
+                    liveness.roundTrip(member.id()),
+                    null,
+                    stuckThreads.stuckThreadOf(member.id())));
         }
         NodeRole role = !serving() ? NodeRole.NO_QUORUM : status.leading() ? NodeRole.LEADER : NodeRole.FOLLOWER;
         return new ClusterStatus(
@@ -319,7 +334,7 @@ public final class SimulatedMember implements Cluster {
 
     @Override
     public boolean serving() {
-        return serving.serving();
+        return serving.serving() && !stuckThreads.isWithdrawn();
     }
 
     @Override

@@ -108,7 +108,8 @@ function missingPeer(peer, {alarms, incidents}) {
  * @param {DashboardData} seen
  */
 const hasOtherAlarm = ({name}, {alarms}) => !alarms.some(({type, about}) => type === 'xmppClusterPeerMissing' && about === name)
-  && alarms.some(({type, about}) => (type === 'diskStalled' && about === name) || ['xmppClusterLinkBroken', 'xmppClusterHistoryForked', 'xmppClusterPeerCloned'].includes(type));
+  && alarms.some(({type, about}) => (['diskStalled', 'threadStuck'].includes(type) && about === name)
+    || ['xmppClusterLinkBroken', 'xmppClusterHistoryForked', 'xmppClusterPeerCloned'].includes(type));
 
 /**
  * @param {import('../api-types.js').Alarm} alarm

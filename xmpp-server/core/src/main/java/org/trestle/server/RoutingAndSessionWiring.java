@@ -17,6 +17,7 @@ import org.trestle.base.budget.RequestCost;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.jid.DomainJid;
@@ -386,9 +387,12 @@ final class RoutingAndSessionWiring {
     static StreamError fencedError(Cluster cluster) {
         String cause = "this node has lost quorum";
         if (cluster.isWithdrawn()) {
-            cause = cluster.status().diskStalled()
+            ClusterStatus status = cluster.status();
+            cause = status.diskStalled()
                     ? "the disk of this node has stalled"
-                    : "this node cannot reach all other nodes";
+                    : status.hasStuckThread()
+                            ? "a thread of this node is stuck"
+                            : "this node cannot reach all other nodes";
         }
         return StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, cause + "; connect to another node");
     }

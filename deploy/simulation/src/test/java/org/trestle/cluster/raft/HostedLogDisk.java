@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.simulation.runtime.SimHost;
+import org.trestle.deploy.simulation.runtime.SimLoop;
 import org.trestle.deploy.simulation.runtime.World;
 
 /** The disk of a simulated process. Its flushes take simulated time, and cover only what was written before they began. */
@@ -51,7 +52,7 @@ final class HostedLogDisk implements LogDisk {
         long nanos = beginFlush();
         segment = file;
         durableEnd = position(file);
-        host.raft().block(nanos);
+        host.raft().block(nanos, SimLoop.Blocking.SYSTEM_CALL);
         return nanos;
     }
 

@@ -99,6 +99,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A disk of a node makes no progress. The node leaves leadership and its clients to the other nodes if it can. */
     public static final String DISK_STALLED = "diskStalled";
 
+    /** An event loop or a thread of the Raft log makes no progress. The node leaves leadership and its clients to the other nodes if it can. */
+    public static final String THREAD_STUCK = "threadStuck";
+
     /** A node cannot write its copy of the store, or the file is damaged. Other nodes answer its reads. */
     public static final String STORE_FAILED = "storeFailed";
 

@@ -113,6 +113,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             })
             .optional("draining", OutputSchema.FLAG, member -> member.draining() ? true : null)
             .optional("diskStalled", OutputSchema.FLAG, member -> member.peer().diskStalled() ? true : null)
+            .optional("stuckThread", OutputSchema.TEXT, member -> member.peer().stuckThread())
             .with(
                     "lastHeardMillis",
                     OutputSchema.NUMBER,
@@ -246,6 +247,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                     .append("  ")
                     .append(condition(peer))
                     .append(peer.diskStalled() ? ", DISK STALLED" : "")
+                    .append(peer.stuckThread() != null ? ", THREAD STUCK" : "")
                     .append(location(peer))
                     .append('\n');
         }

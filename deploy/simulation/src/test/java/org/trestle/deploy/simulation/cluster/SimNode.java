@@ -117,7 +117,16 @@ public final class SimNode {
             CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
             member = new SimulatedMember(
                     new SimulatedMember.Environment(
-                            record, transport, loop, host.control(), host.worker(), timers, registry, level, placement),
+                            record,
+                            transport,
+                            loop,
+                            host.control(),
+                            host.worker(),
+                            timers,
+                            registry,
+                            level,
+                            placement,
+                            host.watchedThreads()),
                     log,
                     mode,
                     records);

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.trestle.base.loop.ConnectionPlacement;
 
 /** One process with its threads and its clock. A restarted node is a new instance. */
@@ -60,6 +61,11 @@ public final class SimHost {
     /** Returns the event loops of the clients. */
     public List<SimLoop> loops() {
         return loops;
+    }
+
+    /** Returns the threads that a node's watchdog observes. */
+    public List<SimLoop> watchedThreads() {
+        return Stream.concat(loops.stream(), Stream.of(applier, raft)).toList();
     }
 
     public SimLoop nextLoop() {

@@ -19,15 +19,25 @@ import java.util.concurrent.Delayed;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.trestle.base.loop.MonitoredLoop;
+import org.trestle.base.loop.ThreadSample;
+import org.trestle.base.loop.WatchedThread;
 import org.trestle.base.time.Timers;
 
 /**
  * A simulated thread. Like a netty event loop, it alternates between network input and queued tasks. Each iteration starts
  * after a random delay, which interleaves the threads. A task is never interrupted.
  */
-public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
+public class SimLoop extends AbstractEventExecutor implements MonitoredLoop, WatchedThread {
     private static final long IDLE_DELAY_NANOS = 100_000;
     private static final int MAX_TASKS_PER_ITERATION = 256;
+
+    /** How a thread that makes no progress appears to a watchdog. */
+    public enum Blocking {
+        /** The thread waits for a lock or a condition. */
+        WAIT,
+        SYSTEM_CALL,
+        ENDLESS_LOOP
+    }
 
     private final World world;
     private final SimHost host;
@@ -41,6 +51,9 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
     private boolean awake;
     private long blockedUntilNanos;
     private long handOffs;
+    private long steps;
+    private long lastStepNanos;
+    private Blocking blocking = Blocking.WAIT;
 
     SimLoop(World world, SimHost host, String name) {
         this.world = world;
@@ -83,7 +96,7 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
 
     @Override
     public boolean isIdle() {
-        return tasks.isEmpty() && !inEventLoop();
+        return tasks.isEmpty() && !inEventLoop() && blockedNanos() == 0;
     }
 
     /** Simulated work takes no time. */
@@ -118,7 +131,30 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
 
     /** Delays the later tasks and input, as a blocking call does. */
     public void block(long nanos) {
+        block(nanos, Blocking.WAIT);
+    }
+
+    public void block(long nanos, Blocking how) {
+        blocking = how;
+        steps++; // The blocking task may be the first of this thread.
         blockedUntilNanos = Math.max(blockedUntilNanos, world.nanos() + nanos);
+    }
+
+    @Override
+    public long progress() {
+        return steps;
+    }
+
+    @Override
+    public ThreadSample sample() {
+        boolean isBlocked = blockedNanos() > 0;
+        long cpuNanos = isBlocked && blocking != Blocking.ENDLESS_LOOP ? 0 : host.nanos() - lastStepNanos;
+        return new ThreadSample(name, !isBlocked || blocking != Blocking.WAIT, cpuNanos, blocking::name);
+    }
+
+    @Override
+    public boolean usesDisk() {
+        return !host.loops().contains(this);
     }
 
     private long blockedNanos() {
@@ -146,6 +182,8 @@ public class SimLoop extends AbstractEventExecutor implements MonitoredLoop {
 
     private void run(Queue<Runnable> queue, int limit) {
         for (int i = 0; i < limit && !queue.isEmpty() && !host.isDead() && blockedNanos() == 0; i++) {
+            steps++;
+            lastStepNanos = host.nanos();
             try {
                 queue.remove().run();
             } catch (RuntimeException failure) {

@@ -64,7 +64,7 @@ final class UploadRepairer {
     }
 
     private Duration downtime(ClusterStatus.Peer peer) {
-        if (!peer.up() && peer.diskStalled()) {
+        if (!peer.up() && (peer.diskStalled() || peer.stuckThread() != null)) {
             long now = nanos.getAsLong();
             return Duration.ofNanos(now - stalledSinceNanos.computeIfAbsent(peer.id(), first -> now));
         }

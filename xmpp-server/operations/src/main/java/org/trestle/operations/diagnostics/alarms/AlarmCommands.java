@@ -138,6 +138,7 @@ public final class AlarmCommands implements Subsystem {
             case Alarm.ADDRESS_UNUSABLE -> new DiagnosticFinding(Layer.ADDRESS, Set.of(), text, alarm.remedy());
             case Alarm.DISK_FULL,
                     Alarm.DISK_STALLED,
+                    Alarm.THREAD_STUCK,
                     Alarm.STORE_FAILED,
                     Alarm.STORE_INCOMPLETE,
                     Alarm.STORE_FULL,

@@ -22,7 +22,7 @@ import org.trestle.operations.cluster.CloneNotices;
 import org.trestle.operations.cluster.MissingMemberAdvice;
 import org.trestle.operations.sites.Site;
 
-/** Raises alarms for unreachable members, stalled disks, broken links, duplicate members, clones, two histories and the loss of quorum. */
+/** Raises alarms for unreachable members, stalled disks, stuck threads, broken links, duplicate members, clones, two histories and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
 
     private final Cluster cluster;
@@ -57,7 +57,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
             alarms.add(quorumLost("other members have another history", HistoryFork.REMEDY));
         } else if (status.role() == NodeRole.NO_QUORUM
                 && !status.isOutForLink(status.self())
-                && !(status.diskStalled() && status.failureTolerance() >= 0)) {
+                && !((status.diskStalled() || status.hasStuckThread()) && status.failureTolerance() >= 0)) {
             alarms.add(
                     quorumLost(status.votersUp() + " of " + status.voters() + " nodes are up", quorumRemedy(status)));
         }
@@ -71,6 +71,15 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                                 + (peer.up() ? "" : ", so the node refuses connections"),
                         "check its storage and its kernel log; \"xmpp cluster status\" on that node names the directory,"
                                 + " and the node recovers by itself when the disk works again"));
+            } else if (peer.stuckThread() != null) {
+                alarms.add(new Alarm(
+                        Alarm.THREAD_STUCK,
+                        peer.name(),
+                        "error",
+                        "the thread " + peer.stuckThread() + " of the node " + peer.name() + " makes no progress"
+                                + (peer.up() ? "" : ", so the node refuses connections"),
+                        "its log has the thread's stack; the node recovers by itself when the thread continues,"
+                                + " and otherwise needs a restart"));
             } else if (isMissing(status, peer)) {
                 MissingMemberAdvice advice = advice(status, peer);
                 alarms.add(new Alarm(

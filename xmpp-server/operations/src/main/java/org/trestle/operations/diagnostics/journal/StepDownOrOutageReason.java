@@ -13,6 +13,7 @@ import org.trestle.cluster.api.ObservedLeaderChange;
 enum StepDownOrOutageReason {
     DISK_FULL("stopped because its disk was full", NodeDownReason.DISK_FULL),
     DISK_STALLED("stopped serving because its disk made no progress", NodeDownReason.DISK_STALLED),
+    THREAD_STUCK("stopped serving because one of its threads was stuck", NodeDownReason.THREAD_STUCK),
     LINK_BROKEN("stopped serving because its link to another node was broken", NodeDownReason.LINK_BROKEN),
     STOPPED("shut down gracefully", NodeDownReason.STOPPED),
     REMOVED("left the cluster, or was removed", NodeDownReason.REMOVED),
