@@ -16,6 +16,7 @@ import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.deploy.history.HistoryEvent.EventType;
+import org.trestle.deploy.simulation.cluster.Engine;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.runtime.SimLoop;
@@ -53,6 +54,10 @@ final class Faults {
 
         /** A paused node continues after the leader has found it lost, but before that is committed. */
         PAUSE_UNTIL_VERDICT,
+        /** An event loop, or the thread that appends or applies entries, is blocked or runs in an endless loop. */
+        STUCK_THREAD,
+        /** One event loop of every node is blocked at the same time. */
+        STUCK_THREADS_EVERYWHERE,
         SITE_CRASH,
         SITE_POWER_LOSS,
         SITE_ISOLATION,
@@ -117,6 +122,9 @@ final class Faults {
     /** After this time, only one end of a broken link may serve. */
     private static final int LINK_REPAIRED_AFTER_MILLIS = 8_000;
 
+    /** After this time, a node with a blocked thread must have been declared lost. It allows for an election. */
+    private static final int STUCK_NODE_LOST_AFTER_MILLIS = 8_000;
+
     private final World world;
     private final History history;
     private final SimCluster cluster;
@@ -133,6 +141,7 @@ final class Faults {
 
     private int faultsInEpisode;
     private int pending;
+    private boolean areOutagesLong;
 
     Faults(World world, History history, SimCluster cluster, Workload workload, List<String> injected) {
         this.world = world;
@@ -196,6 +205,7 @@ final class Faults {
     void beginEpisode(Theme theme) {
         lost.clear();
         faultsInEpisode = 0;
+        areOutagesLong = theme == Theme.LONG_OUTAGE;
         SimNode first = world.any(cluster.nodes());
         if (theme == Theme.NEW_LOGIN) {
             first = workload.focusOnForgetfulClient();
@@ -224,6 +234,12 @@ final class Faults {
             // Senders wait for a lagging node, so only an earlier move can overtake their packets.
             delayPackets(workload.chatAcrossMove(), workload.nodeInFocus());
             schedule(first, world.any(theme.firstFaults()), 300);
+        } else if (theme.hasStuckThreads()) {
+            // The node may also be the standby of a session, or the one to which a session moves.
+            schedule(
+                    world.chance(50) ? first : world.any(cluster.nodes()),
+                    world.any(theme.firstFaults()),
+                    world.chance(50) ? 0 : 1_000);
         } else {
             schedule(first, world.any(theme.firstFaults()), 0);
         }
@@ -237,7 +253,7 @@ final class Faults {
         } else if (world.chance(30)) {
             overload(world.any(cluster.nodes()), 5_000, () -> {});
         }
-        int minBreaks = Set.of(Theme.NEW_LOGIN, Theme.LAGGING_NODE, Theme.INTERRUPTED_MOVE)
+        int minBreaks = Set.of(Theme.NEW_LOGIN, Theme.LAGGING_NODE, Theme.INTERRUPTED_MOVE, Theme.STUCK_THREAD)
                         .contains(theme)
                 ? 2
                 : 0;
@@ -369,6 +385,14 @@ final class Faults {
             }
             case LASTING_BROKEN_LINK, WRONG_MTU, ONE_SIDED_FIREWALL -> breakLinks(kind, node, end);
             case PAUSE_UNTIL_VERDICT -> pauseUntilVerdict(node, end);
+            case STUCK_THREAD ->
+                blockThread(
+                        node,
+                        areOutagesLong || world.chance(25)
+                                ? millis
+                                : world.random().nextInt(5_000, 20_000),
+                        end);
+            case STUCK_THREADS_EVERYWHERE -> blockLoopOfEveryNode(end);
             case CLUSTER_PAUSE -> pauseCluster(node, end);
             case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
@@ -524,6 +548,63 @@ final class Faults {
         later(millis + spreadMillis + (int) FENCED_AFTER.toMillis(), check, end);
     }
 
+    /** Blocks one thread. That is an outage only if the node is fenced, so a short stall excuses nothing. */
+    private void blockThread(SimNode node, int millis, Runnable end) {
+        SimLoop thread = world.any(
+                cluster.engine() == Engine.PRODUCTION
+                        ? node.host().watchedThreads()
+                        : node.host().loops());
+        SimLoop.Blocking how = world.chance(15)
+                ? SimLoop.Blocking.ENDLESS_LOOP
+                : !thread.usesDisk() && world.chance(50) ? SimLoop.Blocking.SYSTEM_CALL : SimLoop.Blocking.WAIT;
+        injected.add(thread + "_" + how + "_" + millis + "_MS");
+        world.trace(() -> thread + " is stuck for " + millis + " ms: " + how);
+        long beginMicros = world.nanos() / 1_000;
+        thread.block(millis * 1_000_000L, how);
+        disturbDuring(millis);
+        if (millis > STUCK_NODE_LOST_AFTER_MILLIS && how != SimLoop.Blocking.ENDLESS_LOOP) {
+            later(STUCK_NODE_LOST_AFTER_MILLIS, () -> checkOnlyStuckNodeIsLost(node), () -> {});
+        }
+        Runnable record = () -> {
+            if (lost.contains(node) || node.member().isWithdrawn()) {
+                recordOutage(Kind.STUCK_THREAD, node, beginMicros);
+            }
+        };
+        later(millis, record, end);
+    }
+
+    private void checkOnlyStuckNodeIsLost(SimNode node) {
+        if (!lost.equals(Set.of(node)) || node.isReady()) {
+            world.fail("WatchdogRule: a thread of " + node + " is stuck, and " + lost + " were declared lost");
+        }
+    }
+
+    /** A common cause must take no node away, and is therefore no outage. */
+    private void blockLoopOfEveryNode(Runnable end) {
+        int millis = world.random().nextInt(4_000, 20_000);
+        for (SimNode node : cluster.nodes()) {
+            SimLoop loop = world.any(node.host().loops());
+            injected.add(loop + "_" + millis + "_MS");
+            world.trace(() -> loop + " is stuck for " + millis + " ms");
+            loop.block(millis * 1_000_000L);
+        }
+        disturbDuring(millis);
+        Runnable check = () -> {
+            if (!lost.isEmpty()
+                    || cluster.nodes().stream().anyMatch(node -> node.member().isWithdrawn())) {
+                world.fail("WatchdogRule: all nodes had a stuck thread, and one of them was fenced");
+            }
+        };
+        later(millis + 2 * (int) FENCED_AFTER.toMillis(), check, end);
+    }
+
+    private void disturbDuring(int millis) {
+        world.after(20, 200, workload::breakConnection);
+        for (int i = 0; i < 4; i++) {
+            world.after(0, millis, () -> workload.burst(200));
+        }
+    }
+
     private void pauseUntilVerdict(SimNode node, Runnable end) {
         long beginMicros = world.nanos() / 1_000;
         int pauseMillis = world.random().nextInt(2_400, 3_200);
@@ -562,6 +643,11 @@ final class Faults {
     }
 
     private int durationMillis() {
+        if (areOutagesLong) {
+            // This outlasts the timers of 10 to 30 s, but not a connector's, which gives up after a minute without a
+            // node.
+            return world.random().nextInt(9_000, 45_000);
+        }
         return world.chance(35)
                 ? world.random().nextInt(100, 2_400)
                 : world.random().nextInt(2_400, 6_500);

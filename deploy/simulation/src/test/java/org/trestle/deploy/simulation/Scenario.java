@@ -86,7 +86,8 @@ final class Scenario {
         Layout layout = world.chance(theme.sitesPercent())
                 ? Layout.twoSites(world)
                 : Layout.unlabeled(world.chance(20) ? 5 : 3);
-        Engine engine = Engine.of(seed, layout);
+        // Only the production engine has threads that append and apply.
+        Engine engine = theme == Theme.STUCK_THREAD && world.chance(40) ? Engine.PRODUCTION : Engine.of(seed, layout);
         this.cluster = new SimCluster(world, "trestle.test", "node", layout, engine);
         injected.add(engine + "_ENGINE");
     }
@@ -103,7 +104,7 @@ final class Scenario {
             recordSites();
         }
         boolean hasUnfencedNodes = false;
-        if (world.chance(20)) {
+        if (world.chance(20) && !theme.hasStuckThreads()) {
             int older = chooseOlderLevel();
             hasUnfencedNodes = older < Cluster.LEVEL_FENCED_DELIVERY;
             injected.add("MIXED_LEVELS_" + older);

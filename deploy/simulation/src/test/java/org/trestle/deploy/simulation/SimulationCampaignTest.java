@@ -105,6 +105,7 @@ class SimulationCampaignTest {
             case DEFERRED_PRESENCE_NOT_REPLICATED -> Theme.SLEEPING_DEVICES;
             case RENEWAL_ASKS_NOBODY -> Theme.CLUSTER_PAUSE;
             case BROKEN_LINK_DROPS_STANDBY -> Theme.HALF_BROKEN_LINK;
+            case NO_WATCHDOG, FETCH_TIMEOUT_ENDS_SESSION -> Theme.STUCK_THREAD;
             case OWN_CLOCK_BELIEVED -> Theme.CLOCK_JUMP;
             case STANDBY_IGNORES_SITES,
                     ACKNOWLEDGEMENT_WITHIN_SITE,

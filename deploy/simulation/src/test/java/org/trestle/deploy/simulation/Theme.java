@@ -33,7 +33,20 @@ enum Theme {
     CLUSTER_PAUSE(Kind.CLUSTER_PAUSE, Kind.CLUSTER_PAUSE, Kind.PAUSE_UNTIL_VERDICT),
     ANYTHING(Kind.OF_ONE_NODE),
     /** A node fails long after it has deferred presence for an inactive device. */
-    SLEEPING_DEVICES(Kind.CRASH, Kind.POWER_LOSS);
+    SLEEPING_DEVICES(Kind.CRASH, Kind.POWER_LOSS),
+    /** A single thread of one node, or one of every node, makes no progress while sessions move. */
+    STUCK_THREAD(Kind.STUCK_THREAD, Kind.STUCK_THREAD, Kind.STUCK_THREAD, Kind.STUCK_THREADS_EVERYWHERE),
+    /** A fault lasts longer than the timers of a failover. */
+    LONG_OUTAGE(
+            Kind.CRASH,
+            Kind.POWER_LOSS,
+            Kind.PAUSE,
+            Kind.ISOLATION,
+            Kind.ONE_WAY_PARTITION,
+            Kind.STALLED_DISK,
+            Kind.QUORUM_LOSS,
+            Kind.QUORUM_LOSS,
+            Kind.STUCK_THREAD);
 
     static final int PERIOD = 16;
 
@@ -50,10 +63,13 @@ enum Theme {
         this.firstFaults = firstFaults;
     }
 
-    /** Each other special theme gets one seed in {@value #PERIOD}. */
+    /** Each other special theme gets one seed in {@value #PERIOD}, but the two with long faults share theirs. */
     static Theme of(long seed) {
         if (Math.floorMod(seed, LONG_PERIOD) == LONG_PERIOD - 1) {
             return SLEEPING_DEVICES;
+        }
+        if (Math.floorMod(seed, PERIOD) == PERIOD - 2) {
+            return Math.floorMod(seed, 2 * PERIOD) < PERIOD ? STUCK_THREAD : LONG_OUTAGE;
         }
         return values()[Math.min(Math.floorMod(seed, PERIOD), ANYTHING.ordinal())];
     }
@@ -63,9 +79,14 @@ enum Theme {
         return switch (this) {
             case SITE_FAILURE, SITE_FAILURE_DURING_FAILOVER -> 100;
             case INTERRUPTED_MOVE, HALF_BROKEN_LINK -> 40;
-            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING -> 15;
+            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING, STUCK_THREAD, LONG_OUTAGE -> 15;
             default -> 0;
         };
+    }
+
+    /** Returns whether threads can get stuck, which a node survives only at the newest feature level. */
+    boolean hasStuckThreads() {
+        return firstFaults.contains(Kind.STUCK_THREAD);
     }
 
     /** Returns the kinds of fault with which an episode begins. */

@@ -234,6 +234,10 @@ public final class SimCluster implements RemoteServerDialer {
         return domain;
     }
 
+    public Engine engine() {
+        return engine;
+    }
+
     public Layout layout() {
         return layout;
     }

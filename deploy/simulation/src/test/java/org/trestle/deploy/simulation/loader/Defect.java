@@ -77,6 +77,10 @@ public enum Defect {
     /** Behind a broken link, a node delivers without its standby, although it may have to withdraw itself. */
     BROKEN_LINK_DROPS_STANDBY("No(Duplicates|Loss)Rule|SessionSurvivalRule"),
 
+    /** A node keeps its clients although one of its threads is stuck. */
+    NO_WATCHDOG("WatchdogRule"),
+    /** A node takes a timeout for the answer that the state of a moving session is gone. */
+    FETCH_TIMEOUT_ENDS_SESSION("NoLossRule|SessionSurvivalRule"),
     /** A commit ignores that the rows which it has read have changed. */
     PRECONDITIONS_IGNORED("WriteSkewRule"),
 

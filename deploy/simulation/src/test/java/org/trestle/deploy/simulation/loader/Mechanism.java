@@ -75,6 +75,10 @@ public enum Mechanism {
     /** One end of a broken link gives up its clients. */
     NODE_WITHDRAWN(enters("BrokenLinkHandler", "withdraw")),
 
+    /** The watchdog finds a stuck thread. */
+    STUCK_THREAD_FOUND(enters("ThreadWatchdog", "found")),
+    /** A request for the state of a moving session is repeated. */
+    FETCH_RETRIED(enters("HandoverFallback$Fetch", "retry")),
     /** A node sends a batch of commands while an earlier one is in flight. */
     BATCH_PIPELINED(uses("command", "RaftClientSession", "submit")),
 
