@@ -207,8 +207,8 @@ final class BridgePairsIT {
     private CompletableFuture<?> assertSwitch(BeaconProgram program, String expected) {
         return CompletableFuture.runAsync(
                 () -> {
-                    String answer =
-                            String.valueOf(active.node.tryCommand("xmpp", "callbridge", "switch", program.bridge(), "--wait", "20s"));
+                    String answer = String.valueOf(
+                            active.node.tryCommand("xmpp", "callbridge", "switch", program.bridge(), "--wait", "20s"));
                     assertTrue(answer.contains(expected), answer);
                 },
                 task -> new Thread(task).start());

@@ -7,15 +7,16 @@ import io.netty.channel.SingleThreadIoEventLoop;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.trestle.base.loop.FairScheduler;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.loop.FairScheduler;
 import org.trestle.base.loop.MonitoredLoop;
 import org.trestle.base.loop.ThreadSample;
 import org.trestle.base.loop.WatchedThread;
 
 /** An epoll or NIO event loop that publishes when it waits for input, and whether it makes progress. */
-final class MonitoredIoLoop extends SingleThreadIoEventLoop implements MonitoredLoop, WatchedThread, FairScheduler.Host {
+final class MonitoredIoLoop extends SingleThreadIoEventLoop
+        implements MonitoredLoop, WatchedThread, FairScheduler.Host {
     private static final long WORKING = Long.MIN_VALUE;
     private static final long NO_TIMER = -1;
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.bridge.call.ScriptedCall.NS;
 import static org.trestle.bridge.call.ScriptedCall.condition;
 
-import org.trestle.protocol.jid.DomainJid;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +16,7 @@ import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
 import org.trestle.protocol.call.BridgeRates;
 import org.trestle.protocol.call.CallProtocol;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -346,15 +346,18 @@ final class CallStanzaHandlerTest {
                         ScriptedCall.route(each).equals("bob to owner") && "unavailable".equals(each.typeText())));
     }
 
-@Test
-void aBridgeBesideItsServerTakesNoOrdersFromItsParentDomain() {
-ScriptedCall beside = new ScriptedCall();
-beside.server = DomainJid.of("chat.example.com");
-beside.join("ann");
-Element control = Element.parse("<control" + NS + " call='call' nickname='nobody' action='mute'/>");
-Jid bridge = Jid.of("cb1.example.com");
+    @Test
+    void aBridgeBesideItsServerTakesNoOrdersFromItsParentDomain() {
+        ScriptedCall beside = new ScriptedCall();
+        beside.server = DomainJid.of("chat.example.com");
+        beside.join("ann");
+        Element control = Element.parse("<control" + NS + " call='call' nickname='nobody' action='mute'/>");
+        Jid bridge = Jid.of("cb1.example.com");
 
-assertEquals("forbidden", condition(beside.receive(Iq.of(Iq.Type.SET, Jid.of("example.com"), bridge, "1", control))));
-assertEquals("item-not-found", condition(beside.receive(Iq.of(Iq.Type.SET, beside.server, bridge, "2", control))));
-}
+        assertEquals(
+                "forbidden",
+                condition(beside.receive(Iq.of(Iq.Type.SET, Jid.of("example.com"), bridge, "1", control))));
+        assertEquals(
+                "item-not-found", condition(beside.receive(Iq.of(Iq.Type.SET, beside.server, bridge, "2", control))));
+    }
 }

@@ -38,7 +38,7 @@ final class ScriptedCall implements BridgeClusterLink {
     boolean claimed = true;
     boolean waitingRoom;
     long backlogBytes;
-DomainJid server = DomainJid.of("example.com");
+    DomainJid server = DomainJid.of("example.com");
 
     /** Whether the node runs a release that knows neither seats nor {@code <state/>}. */
     boolean olderNode;
@@ -145,11 +145,11 @@ DomainJid server = DomainJid.of("example.com");
     }
 
     @Override
-public DomainJid server() {
-return server;
-}
+    public DomainJid server() {
+        return server;
+    }
 
-List<Stanza> receive(Stanza stanza) {
+    List<Stanza> receive(Stanza stanza) {
         sent.clear();
         handler.handle(stanza);
         return List.copyOf(sent);
