@@ -18,7 +18,7 @@ import org.trestle.xmpp.endpoint.Endpoint;
 
 /**
  * Keeps the {@link CallRecord}s current. It reads the stanzas in both directions on the node with the bridge's connection, so it sees
- * them in the bridge's order, whoever has sent them. Thread-safe.
+ * them in the bridge's order, regardless of the sender. Thread-safe.
  */
 public final class CallRecorder {
     /** The new seats, and the requests without moderator rights, of one account or of one foreign domain. */

@@ -141,7 +141,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
             Endpoint local = endpoints.get(text(session));
             if (endpoints.isExpected(text(session))
                     || (local instanceof ClientSession moving && moving.isRestoring() && !moving.isResumable())) {
-                // A client that is told for long enough that its session is not here logs in again.
+                // A client logs in again if its attempts to resume are refused for long enough.
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("the session is still moving to this node"));
             }
