@@ -290,6 +290,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
         enabled(dave);
         roster(dave, "");
         dave.available(0);
+        cluster.settleAll();
         addMembers(List.of("dave"));
         Set<String> items = new HashSet<>();
         String version = "";

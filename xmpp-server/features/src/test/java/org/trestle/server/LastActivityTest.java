@@ -136,6 +136,7 @@ final class LastActivityTest {
         cluster.node(0).client("bob", "b");
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
+        cluster.settle();
         AtomicInteger writes = new AtomicInteger();
         cluster.node(2).tables.watch(TABLE, (before, after) -> writes.incrementAndGet());
         cluster.timers.advance(Duration.ofSeconds(15));

@@ -110,6 +110,7 @@ final class RoomsTest {
         bob.message(Message.Type.GROUPCHAT, ROOM, "still here");
         carol.expectMessage("still here");
         bob.expectMessage("still here");
+        cluster.settle();
         cluster.timers.advance(java.time.Duration.ofSeconds(2));
         bob.expectPresence(Presence.Type.UNAVAILABLE, in("alice"));
         carol.expectPresence(Presence.Type.UNAVAILABLE, in("alice"));

@@ -105,6 +105,7 @@ final class JitsiAvModerationTest {
 
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
+        meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(2));
         sendToService(alice, SERVICE, moderation("jidToWhitelist", at(bob), "audio"));
         assertEquals(true, json(bob, SERVICE).get("approved"));

@@ -122,6 +122,7 @@ final class JitsiBreakoutTest {
 
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
+        meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(2));
         leaves(alice, ROOM);
         enter(alice, room, nick(alice));

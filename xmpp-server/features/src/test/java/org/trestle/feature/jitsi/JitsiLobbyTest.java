@@ -258,6 +258,7 @@ final class JitsiLobbyTest {
         wait(bob, carol);
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
+        meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(2));
         assertEquals(
                 Presence.Type.UNAVAILABLE,

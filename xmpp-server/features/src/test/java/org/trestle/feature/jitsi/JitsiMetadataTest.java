@@ -120,6 +120,7 @@ final class JitsiMetadataTest {
         }
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
+        meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(2));
         sendToService(
                 bob, "metadata", metadataElement("{\"key\":\"recording\",\"data\":{\"isTranscribingEnabled\":true}}"));

@@ -85,6 +85,7 @@ final class JitsiPollsTest {
         assertEquals(List.of(true, false), answer.get("answers"));
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
+        meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(2));
         sendToService(bob, "polls", answers("[false,true]")); // Bob changes his vote.
         json(alice, "polls");
@@ -235,6 +236,7 @@ final class JitsiPollsTest {
         passes(2);
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
+        meet.cluster.settle();
         passes(2);
         passes(60);
         Peer dave = meet.participant(1, "standup");
