@@ -13,6 +13,7 @@ public final class BackgroundAlarmSource implements AlarmTracker.Source {
     /** A raised alarm is checked this often, so that it clears soon after the remedy. */
     private static final Duration INTERVAL_WHILE_RAISED = Duration.ofSeconds(2);
 
+    private final Object lock = new Object();
     private final Supplier<List<Alarm>> check;
     private final Duration interval;
     private final Executor executor;
@@ -38,21 +39,26 @@ public final class BackgroundAlarmSource implements AlarmTracker.Source {
     }
 
     /** Makes the next poll start a check, because its result has probably changed. */
-    public synchronized void expire() {
-        startedNanos = nanos.getAsLong() - interval.toNanos();
+    public void expire() {
+        synchronized (lock) {
+            startedNanos = nanos.getAsLong() - interval.toNanos();
+        }
     }
 
     /** Throws the failure of the latest check, which the tracker reports. */
     @Override
-    public synchronized List<Alarm> now() {
-        if (next.isDone()) {
-            latest = next;
-            boolean raised = latest.isCompletedExceptionally() || !latest.join().isEmpty();
-            if (nanos.getAsLong() - startedNanos >= (raised ? INTERVAL_WHILE_RAISED : interval).toNanos()) {
-                startedNanos = nanos.getAsLong();
-                next = BoundedExecutors.supply(executor, check);
+    public List<Alarm> now() {
+        synchronized (lock) {
+            if (next.isDone()) {
+                latest = next;
+                boolean raised =
+                        latest.isCompletedExceptionally() || !latest.join().isEmpty();
+                if (nanos.getAsLong() - startedNanos >= (raised ? INTERVAL_WHILE_RAISED : interval).toNanos()) {
+                    startedNanos = nanos.getAsLong();
+                    next = BoundedExecutors.supply(executor, check);
+                }
             }
+            return latest.join();
         }
-        return latest.join();
     }
 }
