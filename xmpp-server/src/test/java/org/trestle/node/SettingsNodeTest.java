@@ -55,6 +55,7 @@ final class SettingsNodeTest extends RunningNodeFixture {
         post("/api/v2/user/add", "name=ops&value=admin&password=%23+Ansible+managed");
         post("/api/v2/xmpp/callbridge/add-secret", "name=cb1&secret=%7B%7B+bridge+%7D%7D");
         run("trestle space add pin --passcode 4711");
+        run("trestle call webhook set https://localhost/conference/events --new-secret");
         String report = doctor();
         assertContains("anybody can guess them: call-bridges.cb1.secret, operators.ops.password\n", report);
         assertContains("weak: operators.weak.password\n", report);

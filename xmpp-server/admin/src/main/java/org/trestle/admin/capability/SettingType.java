@@ -59,6 +59,8 @@ public record SettingType(
         CREDENTIAL,
         /** The credential may be short, because people dial it and wrong attempts are limited. */
         PIN,
+        /** The credential is a URL. Its parser verifies that, so it is not mistaken for a reference to a secret. */
+        URL,
         /** A new entry needs the value. */
         REQUIRED,
         /** No two entries have the same value. */

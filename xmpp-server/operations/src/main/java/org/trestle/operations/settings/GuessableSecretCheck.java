@@ -160,7 +160,10 @@ final class GuessableSecretCheck implements Subsystem {
     }
 
     private static Verdict judge(SettingType type, String name, String secret) {
-        if (type.is(Trait.CONTENT) && secret.length() >= MIN_KEY_FILE_CHARS) {
+        // A key file may contain public keys, or the URL of their server.
+        boolean isPublicKey =
+                type.is(Trait.CONTENT) && (secret.length() >= MIN_KEY_FILE_CHARS || secret.matches("(?i)https?://.*"));
+        if (isPublicKey || type.is(Trait.URL)) {
             return Verdict.NOT_GUESSED;
         }
         if (SecretLookalike.isGuessable(secret)) {

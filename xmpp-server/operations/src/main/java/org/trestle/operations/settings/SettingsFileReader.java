@@ -219,7 +219,7 @@ final class SettingsFileReader {
             reading.requireUnambiguous();
             throw invalid;
         }
-        if (reading.objection() != null) {
+        if (reading.objection() != null && !field.type().is(Trait.URL)) {
             entry.objections().put(field.name(), reading.objection());
         }
     }

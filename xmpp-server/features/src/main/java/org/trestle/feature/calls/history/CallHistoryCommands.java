@@ -194,6 +194,7 @@ public final class CallHistoryCommands {
                                 SettingType.SECRET
                                         .parsedBy(text -> url(text).toString())
                                         .with(SettingType.Trait.INLINE)
+                                        .with(SettingType.Trait.URL)
                                         .required(),
                                 CallWebhook::url)
                         .field(
