@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
@@ -57,7 +58,7 @@ final class FakeBridgeInstances {
         String connection = claim(active);
         claim(standby);
         cluster.directory().attach(DOMAIN, connection).toCompletableFuture().join();
-        leases.report(DOMAIN, leases.of(DOMAIN).holder().link(), ProgramState.WORKING, true)
+        leases.report(DOMAIN, leases.of(DOMAIN).holder().link(), ProgramState.WORKING, PingHabit.ANSWERS)
                 .toCompletableFuture()
                 .join();
     }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.connector.MissingStandbyAlarms;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.BareJid;
@@ -127,7 +128,7 @@ final class ConnectorLeaseTest {
         Lease lease = TestCluster.await(leases.switchTo(BRIDGE, "", cluster.timers.now()));
         assertNull(lease.holder());
         assertEquals("standby", lease.successor());
-        assertEquals(new Pairing(false, null, null), lease.pairing());
+        assertEquals(new Pairing(PingHabit.IGNORES, null, null), lease.pairing());
     }
 
     @Test

@@ -193,10 +193,18 @@ final class StandbyScenario {
             // While a standby starts, a restarted instance may get the lease and begin its own start.
             case FOREVER, STAYS_OFFLINE -> habits.start().compareTo(returnDelay) < 0 ? Duration.ZERO : returnDelay;
             case LEAVES, LEAVES_OR_TALKS -> returnDelay;
-            case GOES_DEAF -> SimulatedConnector.TIMEOUTS.start().plus(returnDelay);
+            case GOES_DEAF ->
+                SimulatedConnector.TIMEOUTS
+                        .start()
+                        .dividedBy(answersAtOnce() ? 10 : 1)
+                        .plus(returnDelay);
             case CANNOT_WAIT -> Duration.ofSeconds(2);
         };
         return TAKEOVER_TIME.plus(arrival).plus(habits.start()).plus(stanzaTime());
+    }
+
+    private boolean answersAtOnce() {
+        return habits.start().plus(habits.perStanza()).toSeconds() == 0;
     }
 
     private Duration stanzaTime() {

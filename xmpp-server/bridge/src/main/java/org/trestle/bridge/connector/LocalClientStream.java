@@ -14,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.bridge.link.ClientLink;
 import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.ProgramPolicy;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -189,7 +190,8 @@ final class LocalClientStream extends LocalStream implements ClientLink.LoginLis
             ProgramPolicy policy = policies.apply(account);
             // A client must answer every request (RFC 6120 8.2.3). If this one does not, it is replaced only once for
             // that.
-            policy.expectPingAnswers(Objects.requireNonNull(link).wasStandby() && !policy.hasFailedStart());
+            boolean mustAnswer = Objects.requireNonNull(link).wasStandby() && !policy.hasFailedStart();
+            policy.expect(mustAnswer ? PingHabit.ANSWERS : PingHabit.IGNORES);
             startMonitor(boundAddress(answer), policy);
         }
         proceed();

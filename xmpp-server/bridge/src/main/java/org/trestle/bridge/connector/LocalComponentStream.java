@@ -222,7 +222,7 @@ final class LocalComponentStream extends LocalStream {
 
     @Override
     public void standby(StandbyAnswer answer) {
-        policy().expectPingAnswers(answer.expectsPingAnswers());
+        policy().expect(answer.pings());
         if (answer.isInvited()) {
             invitation = invitation == null ? new Invitation(components.nanos()) : invitation;
             invitation.repeatedNanos = components.nanos();
@@ -267,9 +267,13 @@ final class LocalComponentStream extends LocalStream {
             current.pingNanos = components.nanos();
             pingProgram();
         } else if (hasElapsed(READ_TIME, current.pingNanos)
-                && (!policy().expectsPingAnswers() || hasElapsed(policy().startTimeout(), current.sinceNanos))) {
+                && (!policy().expectsPingAnswers() || hasElapsed(startTimeout(), current.sinceNanos))) {
             examineSocket(current);
         }
+    }
+
+    private Duration startTimeout() {
+        return isFresh ? policy().startTimeout() : policy().startTimeoutAfterWait();
     }
 
     private void examineSocket(Invitation current) {
@@ -299,9 +303,11 @@ final class LocalComponentStream extends LocalStream {
         if (!policy().expectsPingAnswers()) {
             onReaction();
         } else if (!hasEnded()) {
-            long seconds = policy().startTimeout().toSeconds();
-            policy().onFailedStart();
-            dismiss("this instance is needed, but its program has not reacted within " + seconds
+            Duration timeout = startTimeout();
+            if (timeout.equals(policy().startTimeout())) {
+                policy().onFailedStart();
+            }
+            dismiss("this instance is needed, but its program has not reacted within " + timeout.toSeconds()
                     + " s; connect again, or raise trestle.connector.program.start-timeout");
         }
     }

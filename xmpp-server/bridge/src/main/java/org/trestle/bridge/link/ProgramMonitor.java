@@ -8,6 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -31,6 +32,9 @@ public final class ProgramMonitor {
 
     /** The interval while a ping is unanswered. The program may have dropped that one. */
     private static final int SLOW_PING_SECONDS = 12;
+
+    /** A first answer within this time of the handshake shows that the program needs no time to start. It includes the first tick. */
+    private static final Duration PROMPT_ANSWER = Duration.ofMillis(1_500);
 
     private static final int REPORT_RETRY_SECONDS = 5;
 
@@ -64,7 +68,7 @@ public final class ProgramMonitor {
     /** @param stanzas the number of stanzas between the previous ping and this one */
     private record Ping(long number, int stanzas, long sentNanos) {}
 
-    private record Report(ProgramState state, @Nullable Boolean answersPings) {}
+    private record Report(ProgramState state, @Nullable PingHabit pings) {}
 
     private final FailoverLink link;
     private final Jid address;
@@ -74,7 +78,7 @@ public final class ProgramMonitor {
     private final Deque<Ping> unanswered = new ArrayDeque<>();
     private final UnconfirmedMessages messages = new UnconfirmedMessages();
     private Report reported = new Report(ProgramState.UNKNOWN, null);
-    private boolean answersPings;
+    private PingHabit habit = PingHabit.IGNORES;
     private boolean hasReacted;
     private long pings;
     private long lastAnswerNanos;
@@ -110,14 +114,18 @@ public final class ProgramMonitor {
         return reported.state;
     }
 
+    private boolean answersPings() {
+        return habit != PingHabit.IGNORES;
+    }
+
     /** Returns whether the program has confirmed all that it has been sent. */
     public boolean hasCaughtUp() {
-        return answersPings && unconfirmedStanzas == 0 && unanswered.isEmpty();
+        return answersPings() && unconfirmedStanzas == 0 && unanswered.isEmpty();
     }
 
     /** Called after a stanza has been written to the program. */
     public void delivered(Stanza stanza) {
-        if (!answersPings && !policy.expectsPingAnswers()) {
+        if (!answersPings() && !policy.expectsPingAnswers()) {
             return;
         }
         messages.add(stanza, pings + 1, program.maxUnconfirmedBytes());
@@ -154,10 +162,12 @@ public final class ProgramMonitor {
     }
 
     private void onAnswer(long number) {
-        answersPings = true;
-        policy.expectPingAnswers(true);
-        messages.confirm(number);
         long now = link.now();
+        if (!answersPings()) {
+            habit = now - lastAnswerNanos < PROMPT_ANSWER.toNanos() ? PingHabit.ANSWERS_AT_ONCE : PingHabit.ANSWERS;
+        }
+        policy.expect(habit);
+        messages.confirm(number);
         while (!unanswered.isEmpty() && unanswered.element().number <= number) {
             Ping answered = unanswered.remove();
             unconfirmedStanzas -= answered.stanzas;
@@ -212,18 +222,18 @@ public final class ProgramMonitor {
     }
 
     private Report judge() {
-        if (answersPings) {
-            return new Report(hangs() ? ProgramState.UNRESPONSIVE : ProgramState.WORKING, true);
+        if (answersPings()) {
+            return new Report(hangs() ? ProgramState.UNRESPONSIVE : ProgramState.WORKING, habit);
         }
         boolean hasHadTimeToStart = activeSeconds >= policy.startTimeout().toSeconds();
         if (policy.expectsPingAnswers() && !hasReacted) {
             return new Report(hasHadTimeToStart ? ProgramState.UNRESPONSIVE : ProgramState.STARTING, null);
         }
         if (hasHadTimeToStart) {
-            policy.expectPingAnswers(false);
+            policy.expect(PingHabit.IGNORES);
             messages.confirm(Long.MAX_VALUE);
         }
-        return new Report(ProgramState.WORKING, hasHadTimeToStart ? Boolean.FALSE : null);
+        return new Report(ProgramState.WORKING, hasHadTimeToStart ? PingHabit.IGNORES : null);
     }
 
     private boolean hangs() {
@@ -239,7 +249,7 @@ public final class ProgramMonitor {
         if (++workingSeconds == TIMEOUTS_UNTIL_STABLE * policy.responseTimeout().toSeconds()) {
             policy.onStable();
         }
-        if (answersPings || secondsWithoutOutput <= 1) {
+        if (answersPings() || secondsWithoutOutput <= 1) {
             link.onReceiverProgress();
         }
     }
@@ -255,7 +265,7 @@ public final class ProgramMonitor {
         }
         reported = current;
         secondsUntilReport = REPORT_RETRY_SECONDS;
-        link.ask(null, Iq.Type.SET, current.state.report(link.uniqueName, current.answersPings))
+        link.ask(null, Iq.Type.SET, current.state.report(link.uniqueName, current.pings))
                 .thenAccept(answer -> {
                     if (!answer.isError() && Objects.equals(reported, current)) {
                         secondsUntilReport = REPORT_REPEAT_SECONDS;
@@ -269,7 +279,7 @@ public final class ProgramMonitor {
         if (state() != ProgramState.UNRESPONSIVE) {
             return;
         }
-        if (!answersPings) {
+        if (!answersPings()) {
             policy.onFailedStart();
         } else if (link.wasStandby()
                 && workingSeconds

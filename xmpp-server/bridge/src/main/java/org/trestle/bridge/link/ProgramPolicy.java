@@ -3,6 +3,7 @@ package org.trestle.bridge.link;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.trestle.base.time.Backoff;
+import org.trestle.protocol.connector.PingHabit;
 
 /**
  * What the connector expects of the program of one address. It outlasts the program's streams, so that a recovery which has failed is
@@ -10,6 +11,7 @@ import org.trestle.base.time.Backoff;
  */
 public final class ProgramPolicy {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
+    private static final int PROMPT_START_DIVISOR = 10;
 
     /**
      * The operator's limits.
@@ -20,7 +22,7 @@ public final class ProgramPolicy {
     public record Timeouts(Duration start, Duration response) {}
 
     private final Supplier<Timeouts> configured;
-    private boolean expectsPingAnswers;
+    private PingHabit pings = PingHabit.IGNORES;
     private Duration lastAbandonedWait = Duration.ZERO;
     private boolean hasHandshakeTimeout;
     private boolean talksAsStandby;
@@ -41,11 +43,19 @@ public final class ProgramPolicy {
 
     /** Returns whether the program is known to answer pings. XEP-0114 does not oblige it to, so silence means nothing otherwise. */
     public boolean expectsPingAnswers() {
-        return expectsPingAnswers;
+        return pings != PingHabit.IGNORES;
     }
 
-    public void expectPingAnswers(boolean expected) {
-        expectsPingAnswers = expected;
+    public void expect(PingHabit habit) {
+        pings = habit;
+    }
+
+    /**
+     * Returns how long a standby that has waited for its handshake may read its pings without answering. If the active program has needed no
+     * time to start, such a standby has abandoned its handshake. Its next stream does not wait, and gets the whole {@link #startTimeout}.
+     */
+    public Duration startTimeoutAfterWait() {
+        return pings == PingHabit.ANSWERS_AT_ONCE ? startTimeout().dividedBy(PROMPT_START_DIVISOR) : startTimeout();
     }
 
     /** Returns whether a standby's handshake should be answered at once, because the program cannot wait but is quiet when online. */

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.bridge.link.StreamFailure;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.runtime.config.ConfigFile;
@@ -164,7 +165,7 @@ final class ConnectorServiceTest {
     /** Answers the link's next handshake as a node that does not grant the lease, and returns the readiness that it has stated. */
     private static String answerStandby(Socket atNode, boolean isInvited) throws IOException {
         String readiness = readUntil(atNode, "readiness='(\\w+)'.*</handshake>").group(1);
-        write(atNode, new StandbyAnswer(isInvited, false).xml());
+        write(atNode, new StandbyAnswer(isInvited, PingHabit.IGNORES).xml());
         return readiness;
     }
 

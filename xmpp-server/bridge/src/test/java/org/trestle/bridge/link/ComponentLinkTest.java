@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.bridge.link.ScriptedNodes.Socket;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.NodeList;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -152,9 +153,9 @@ final class ComponentLinkTest {
     void aStandbyOutlastsItsTimeoutAndAnOutageOfTheCluster() {
         link = new ComponentLink(nodes.environment(Duration.ofSeconds(5)), BRIDGE, "secret", false, nodes);
         link.start();
-        a = accept("a", new StandbyAnswer(false, false).xml());
+        a = accept("a", new StandbyAnswer(false, PingHabit.IGNORES).xml());
         for (int tick = 0; tick < 40; tick++) {
-            a.send(new StandbyAnswer(false, false).xml());
+            a.send(new StandbyAnswer(false, PingHabit.IGNORES).xml());
             nodes.pass(250);
         }
         nodes.timers.advance(Duration.ofHours(1));
@@ -166,11 +167,11 @@ final class ComponentLinkTest {
     void aStandbyWaitsAndIsToldWhenItLosesTheLease() {
         link = new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes);
         link.start();
-        a = accept("a", new StandbyAnswer(false, false).xml());
+        a = accept("a", new StandbyAnswer(false, PingHabit.IGNORES).xml());
         for (int tick = 0; tick < 40; tick++) {
             nodes.pass(250);
             assertTrue(a.take().startsWith("<handshake"));
-            a.send(new StandbyAnswer(false, false).xml());
+            a.send(new StandbyAnswer(false, PingHabit.IGNORES).xml());
         }
         assertTrue(link.status().isStandby());
         a.send("<handshake connector='1' lease='1'/>");

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
@@ -56,7 +57,7 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
         node.link.connected();
         node.send(
                 "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' id='1'>"
-                        + new StandbyAnswer(false, false).xml() + "<handshake connector='1' lease='1'/>");
+                        + new StandbyAnswer(false, PingHabit.IGNORES).xml() + "<handshake connector='1' lease='1'/>");
         monitor.start();
     }
 
@@ -90,6 +91,26 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
         answerPings();
         nodes.pass(1000, node);
         assertTrue(node.take().contains("working"));
+    }
+
+    @Test
+    void aProgramThatAnswersItsFirstPingAtOnceIsReportedSo() {
+        startAnswering();
+        nodes.pass(1000, node);
+        assertTrue(node.take().contains("answers_at_once"));
+    }
+
+    @Test
+    void aProgramThatStartsSlowlyNeverCountsAsPrompt() {
+        start();
+        nodes.pass(3000, node);
+        for (int second = 0; second < 10; second++) {
+            answerPings();
+            nodes.pass(1000, node);
+        }
+        String reports = node.take();
+        assertTrue(reports.contains("answers"));
+        assertFalse(reports.contains("answers_at_once"));
     }
 
     @Test
@@ -158,7 +179,7 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
 
     @Test
     void aProgramThatShouldAnswerHasTimeToStart() {
-        policy.expectPingAnswers(true);
+        policy.expect(PingHabit.ANSWERS);
         start();
         nodes.pass(29_000, node);
         assertEquals(ProgramState.STARTING, monitor.state());

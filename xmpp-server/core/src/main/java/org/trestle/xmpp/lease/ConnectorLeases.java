@@ -24,6 +24,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.connector.StandbyAnswer;
@@ -245,7 +246,7 @@ public final class ConnectorLeases {
     /** Returns the answer for a claim whose verdict is {@link Verdict#STANDBY}. */
     public StandbyAnswer answerTo(Claim claim) {
         Lease lease = of(claim.address);
-        return new StandbyAnswer(isInvited(lease, claim), lease.pairing().answersPings());
+        return new StandbyAnswer(isInvited(lease, claim), lease.pairing().pings());
     }
 
     private Lease acquired(Lease lease, Claim claim) {
@@ -274,19 +275,18 @@ public final class ConnectorLeases {
     /**
      * Records the state of the holder's program, unless another link holds the lease. Requires feature level 9.
      *
-     * @param answersPings null if the connector does not know that
+     * @param pings null if the connector does not know that
      */
-    public CompletionStage<Lease> report(
-            String address, String link, ProgramState program, @Nullable Boolean answersPings) {
+    public CompletionStage<Lease> report(String address, String link, ProgramState program, @Nullable PingHabit pings) {
         return update(address, lease -> {
             Lease.Holder holder = lease.holder();
             if (holder == null || !holder.link().equals(link)) {
                 return lease;
             }
             Lease reported = lease.withHolder(holder.withProgram(program));
-            return answersPings == null || !supportsPairing()
+            return pings == null || !supportsPairing()
                     ? reported
-                    : reported.withPairing(lease.pairing().withAnswersPings(answersPings));
+                    : reported.withPairing(lease.pairing().withPings(pings));
         });
     }
 

@@ -5,19 +5,20 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.connector.PingHabit;
 
 /**
  * The part of a {@link Lease} that outlasts its holders. Any other value than {@link #NONE} requires feature level 10.
  *
- * @param answersPings whether the last active program has answered pings, so that the silence of a standby's program is significant
+ * @param pings the habit of the last active program
  * @param standbySeen when a standby was first or last listed, or null if the address is not expected to have one
  * @param requestedSwitch the operator's invitation that no standby has accepted yet, or null
  */
 public record Pairing(
-        boolean answersPings,
+        PingHabit pings,
         @Nullable Instant standbySeen,
         @Nullable Switch requestedSwitch) {
-    static final Pairing NONE = new Pairing(false, null, null);
+    static final Pairing NONE = new Pairing(PingHabit.IGNORES, null, null);
 
     /**
      * @param instance the name of a standby, or an empty string for any
@@ -25,16 +26,16 @@ public record Pairing(
      */
     public record Switch(String instance, Instant deadline) {}
 
-    Pairing withAnswersPings(boolean answers) {
-        return new Pairing(answers, standbySeen, requestedSwitch);
+    Pairing withPings(PingHabit habit) {
+        return new Pairing(habit, standbySeen, requestedSwitch);
     }
 
     public Pairing withStandbySeen(@Nullable Instant time) {
-        return new Pairing(answersPings, time, requestedSwitch);
+        return new Pairing(pings, time, requestedSwitch);
     }
 
     Pairing withSwitch(@Nullable Switch requested) {
-        return new Pairing(answersPings, standbySeen, requested);
+        return new Pairing(pings, standbySeen, requested);
     }
 
     boolean isSwitchingTo(String instance, Instant now) {
@@ -44,7 +45,7 @@ public record Pairing(
     }
 
     void write(DataOutputStream out) throws IOException {
-        out.writeBoolean(answersPings);
+        out.writeUTF(pings.name());
         out.writeBoolean(standbySeen != null);
         if (standbySeen != null) {
             out.writeLong(standbySeen.toEpochMilli());
@@ -58,7 +59,7 @@ public record Pairing(
 
     static Pairing read(DataInputStream in) throws IOException {
         return new Pairing(
-                in.readBoolean(),
+                PingHabit.valueOf(in.readUTF()),
                 in.readBoolean() ? Instant.ofEpochMilli(in.readLong()) : null,
                 in.readBoolean() ? new Switch(in.readUTF(), Instant.ofEpochMilli(in.readLong())) : null);
     }

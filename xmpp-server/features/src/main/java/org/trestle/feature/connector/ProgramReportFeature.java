@@ -5,6 +5,7 @@ import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
@@ -55,11 +56,7 @@ public final class ProgramReportFeature implements Feature {
                     StanzaError.of(Condition.FEATURE_NOT_IMPLEMENTED, "not all nodes are upgraded; try again later"));
         } else {
             String pings = request.element().attribute(ConnectorProtocol.PINGS_ATTRIBUTE);
-            leases.report(
-                            String.valueOf(request.iq().from()),
-                            link,
-                            state,
-                            pings == null ? null : Boolean.valueOf(pings))
+            leases.report(String.valueOf(request.iq().from()), link, state, PingHabit.of(pings))
                     .whenComplete((lease, failure) -> {
                         if (failure == null) {
                             request.answer();

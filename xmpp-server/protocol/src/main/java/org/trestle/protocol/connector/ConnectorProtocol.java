@@ -37,7 +37,7 @@ public final class ConnectorProtocol {
     /** The attribute of a handshake's answer that grants the lease, and of the link's later handshakes. */
     public static final String LEASE_ATTRIBUTE = "lease";
 
-    /** The attribute of a {@link StandbyAnswer} and of a {@link ProgramState}'s report that says whether the program answers pings. */
+    /** The attribute of a {@link StandbyAnswer} and of a {@link ProgramState}'s report with the program's {@link PingHabit}. */
     public static final String PINGS_ATTRIBUTE = "pings";
 
     /** Tells a node that the component has gone, so that its lease ends when this connection closes. */

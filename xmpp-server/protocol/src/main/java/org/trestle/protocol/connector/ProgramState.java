@@ -19,14 +19,14 @@ public enum ProgramState {
     /**
      * Returns the content of the report for this link.
      *
-     * @param answersPings null while that is not known
+     * @param pings null while that is not known
      */
-    public Element report(String link, @Nullable Boolean answersPings) {
+    public Element report(String link, @Nullable PingHabit pings) {
         Element.Builder report = Element.of(ELEMENT, ConnectorProtocol.NAMESPACE)
                 .attribute(ConnectorProtocol.LINK_ATTRIBUTE, link)
                 .attribute("state", label());
-        if (answersPings != null) {
-            report.attribute(ConnectorProtocol.PINGS_ATTRIBUTE, answersPings.toString());
+        if (pings != null) {
+            report.attribute(ConnectorProtocol.PINGS_ATTRIBUTE, pings.label());
         }
         return report.build();
     }
