@@ -28,7 +28,6 @@ import org.trestle.deploy.edge.HostService;
  */
 @Timeout(400)
 @Tag("system")
-@Tag("selection")
 final class BlockingCallsIT {
     private static final String ROOM = "room@conference." + TestCluster.DOMAIN;
 
@@ -107,14 +106,22 @@ final class BlockingCallsIT {
     }
 
     private static void openStream(EdgeProcess edge) throws IOException {
-        try (Socket client =
-                new Socket(edge.clients().getAddress(), edge.clients().getPort())) {
+        // An edge opens its public ports only when a node has connected to it.
+        try (Socket client = Await.until(Await.TIMEOUT, () -> "the edge accepts clients", () -> tryConnect(edge))) {
             client.setSoTimeout((int) Await.TIMEOUT.toMillis());
             client.getOutputStream()
                     .write(("<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' to='"
                                     + TestCluster.DOMAIN + "' version='1.0'>")
                             .getBytes(UTF_8));
             assertEquals('<', client.getInputStream().read());
+        }
+    }
+
+    private static Socket tryConnect(EdgeProcess edge) {
+        try {
+            return new Socket(edge.clients().getAddress(), edge.clients().getPort());
+        } catch (IOException refused) {
+            return null;
         }
     }
 

@@ -128,8 +128,9 @@ final class ConnectorIT {
     private void start() throws Exception {
         Programs.needPythonModule("slixmpp");
         network = closing.add(Namespaces.open());
-        cluster = closing.add(
-                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper)
+                .withDefaultTimeouts()
+                .withCheapJava());
         cluster.form();
         String secret = cluster.addBridge("cb1");
         String passwords = cluster.node(1).command("xmpp", "jitsi", "enable", JITSI);

@@ -43,7 +43,7 @@ public final class NodeProcess {
     /** Limits only the heap, so that the launcher's collector and compilers apply. */
     public static final String SHIPPED_JAVA = "-Xmx192m";
 
-    /** Halves the CPU time of a short test. It is not for tests of failover or load, or for a published figure. */
+    /** Halves the CPU time of a short test. It is not for tests of load, or for a published figure. */
     public static final String CHEAP_JAVA = SHIPPED_JAVA + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
 
     public static final Path DISTRIBUTION =
