@@ -52,6 +52,9 @@ final class ConnectorIT {
     private static final long ROOM_INTERVAL_MILLIS = 500;
     private static final long MAX_MEMORY_MIB = 100;
 
+    /** A busy host commits fewer messages than the flows send. This limit exceeds the backlog of a failover. */
+    private static final long MAX_BACKLOG = 120;
+
     private final TestResources closing = new TestResources();
     private final ScheduledExecutorService sender = Executors.newSingleThreadScheduledExecutor();
 
@@ -63,6 +66,8 @@ final class ConnectorIT {
     // The component's messages to the room, and those that the room has sent back to it.
     private final AtomicLong roomMessages = new AtomicLong();
     private final AtomicLong roomEchoes = new AtomicLong();
+
+    private final AtomicLong skippedRounds = new AtomicLong();
 
     private Namespaces network;
     private TestCluster cluster;
@@ -79,8 +84,7 @@ final class ConnectorIT {
     @Test
     void noStanzaIsLostRepeatedOrReordered() throws Exception {
         start();
-        sender.scheduleWithFixedDelay(
-                () -> flows.forEach(this::sendNext), 0, SEND_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        sender.scheduleWithFixedDelay(this::sendRound, 0, SEND_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         sender.scheduleWithFixedDelay(this::sendToRoom, 0, ROOM_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         awaitTraffic("the start");
 
@@ -193,6 +197,14 @@ final class ConnectorIT {
         return Integer.parseInt(address.substring(address.lastIndexOf('.') + 1));
     }
 
+    private void sendRound() {
+        if (flows.values().stream().allMatch(flow -> flow.hasDelivered(flow.sent() - MAX_BACKLOG))) {
+            flows.forEach(this::sendNext);
+        } else {
+            skippedRounds.incrementAndGet();
+        }
+    }
+
     private void sendNext(List<String> pair, MixedStanzaFlow flow) {
         long number = flow.next();
         if (pair.get(0).equals("cb1")) {
@@ -280,7 +292,8 @@ final class ConnectorIT {
                 .mapToLong(MixedStanzaFlow::takeLongestPauseMillis)
                 .max()
                 .orElseThrow();
-        System.out.println("connector: " + event + ": the longest pause is " + pause + " ms");
+        System.out.println("connector: " + event + ": the longest pause is " + pause + " ms; the backlog has held back "
+                + skippedRounds + " rounds so far");
     }
 
     private void awaitRecovery() {
