@@ -127,7 +127,9 @@ final class BridgeInstancesIT {
         awaitWithin(TAKEOVER, "the standby focus logs in", takenOver::isDone);
         assertAnswered(standby, "");
         first.signal("CONT");
-        await("the former focus gets a stream error", () -> active.failures().toString().contains("connection-timeout"));
+        await(
+                "the former focus gets a stream error",
+                () -> active.failures().toString().contains("connection-timeout"));
     }
 
     @Test
