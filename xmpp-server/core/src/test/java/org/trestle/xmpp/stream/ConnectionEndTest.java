@@ -174,10 +174,16 @@ final class ConnectionEndTest {
         tcp.shutdownOutput();
         tcp.getInputStream().readAllBytes();
         tcp.close();
-        XmppStream stream =
-                Objects.requireNonNull(group.submit(() -> host.stream).get());
-        awaitEnd(stream);
-        assertEquals(stanzas == 0, stream.hasEnded());
+        // The bind request and the end of the connection can both have to wait for a turn.
+        while (group.submit(() -> host.bind == null).get()) {
+            Thread.yield();
+        }
+        XmppStream stream = Objects.requireNonNull(host.stream);
+        while (!group.submit(() -> stanzas == 0 ? stream.hasEnded() : stream.leftDuringLogin())
+                .get()) {
+            Thread.yield();
+        }
+        assertEquals(stanzas == 0, group.submit(stream::hasEnded).get());
 
         host.answerBind(stream, BareJid.of("juliet@example.com").withResource("script"));
         host.closed.get();

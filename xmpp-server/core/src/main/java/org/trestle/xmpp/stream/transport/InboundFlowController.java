@@ -232,7 +232,9 @@ public final class InboundFlowController {
         if (mode == Mode.NOTHING) {
             return;
         }
-        if (hasUnparsed || (backlog != null && !backlog.isEmpty())) {
+        // The negotiation of a peer that has left need not finish once its last input has had its turn.
+        boolean isAbandoned = disconnected && policy == null && !connection.hasInput();
+        if (!isAbandoned && (hasUnparsed || (backlog != null && !backlog.isEmpty()))) {
             recordWaitingInput();
         } else if (disconnected) {
             stop();

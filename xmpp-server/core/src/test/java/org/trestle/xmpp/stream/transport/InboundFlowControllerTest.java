@@ -16,6 +16,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.loop.FairScheduler;
@@ -51,6 +53,7 @@ final class InboundFlowControllerTest {
 
     private final class FakeConnection implements InboundFlowController.Connection, InputPolicy, FairScheduler.Host {
         private final FairScheduler scheduler = new FairScheduler(this, () -> handled.size() * NANOS_PER_TOKEN);
+        private Runnable afterHandling = () -> {};
         private final WorkShare share = new WorkShare(() -> this, () -> Principal.account("alice"));
 
         @Override
@@ -90,6 +93,12 @@ final class InboundFlowControllerTest {
         public void handle(Token token) {
             handled.add(token);
             unacknowledged = ACK.equals(token) ? 0 : unacknowledged + 1;
+            afterHandling.run();
+        }
+
+        @Override
+        public boolean hasInput() {
+            return !unparsed.isEmpty();
         }
 
         @Override
@@ -191,6 +200,18 @@ final class InboundFlowControllerTest {
         assertEquals(2000, handled.size());
         assertTrue(ended);
         assertEquals(0, budget.used());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aNegotiationThatOutlastsItsPeerContinuesOnlyForFurtherInput(int stanzas) {
+        InboundFlowController negotiating = new InboundFlowController(connection, budget);
+        connection.afterHandling = negotiating::suspend;
+        unparsed.add(element("bind"));
+        unparsed.addAll(Collections.nCopies(stanzas, STANZA));
+        negotiating.disconnected(true, () -> ended = true);
+        assertEquals(1, handled.size());
+        assertEquals(stanzas == 0, ended);
     }
 
     private void receiveMoreThanASlice() {
