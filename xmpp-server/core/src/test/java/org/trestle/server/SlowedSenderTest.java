@@ -125,6 +125,26 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
         assertInstanceOf(BindResult.Bound.class, login.get(1, TimeUnit.MINUTES));
     }
 
+    @Test
+    void aNewLoginWaitsForASlowNodeUntilItIsDown() throws Exception {
+        cluster.node(1).answers.put("session-final-input", request -> new CompletableFuture<>());
+        CompletableFuture<BindResult> login = new Peer(cluster.loop(), bob.jid.bare()).login(cluster.node(2), "b");
+        passHalfSeconds(8);
+        assertFalse(login.isDone());
+        assertFalse(bob.isEnded());
+        cluster.kill(cluster.node(1));
+        passHalfSeconds(4);
+        assertInstanceOf(BindResult.Bound.class, login.get(1, TimeUnit.MINUTES));
+    }
+
+    private void passHalfSeconds(int count) throws Exception {
+        for (int i = 0; i < count; i++) {
+            cluster.settle();
+            cluster.timers.advance(Duration.ofMillis(500));
+        }
+        cluster.settle();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void aComponentsInputWaitsOnlyForAConnectionThatHasEnded(int node) throws Exception {

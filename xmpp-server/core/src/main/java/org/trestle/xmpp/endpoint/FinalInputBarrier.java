@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ public final class FinalInputBarrier {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    /** The peer may be logging in because the other node has failed, so it does not wait for the timeout of the request. */
+    /** The peer may be logging in because the other node has failed, so its state is checked before the request times out. */
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
 
     /** Leaves time to refuse the binding before the login times out. */
@@ -59,18 +60,23 @@ public final class FinalInputBarrier {
             return null;
         }
         long deadlineNanos = timers.nanos() + MAX_WAIT.toNanos();
-        return askBriefly(previous.node(), previous.session())
+        return askAbout(new Predecessor(previous.node(), previous.session()))
                 .thenCompose(busy -> awaitEnd(busy, () -> timers.nanos() - deadlineNanos < 0));
     }
 
-    /** Finds a component's connections with final input. It asks all nodes, because a drained connection has left the directory. */
+    /**
+     * Finds a component's connections with final input. It asks all nodes, because a drained connection has left the directory.
+     * A bridge does not wait for a slow node, because its new connection can overtake the input there, but does not discard it.
+     */
     public CompletionStage<List<Predecessor>> predecessorsOf(String domain) {
         String key = Endpoint.COMPONENT_AUDIENCE + domain;
-        return concatenate(cluster.status().servers().stream()
+        return concatenate(runningNodes().filter(node -> mayBeBusy(node, key)).map(node -> ask(node, key, List::of)));
+    }
+
+    private Stream<NodeId> runningNodes() {
+        return cluster.status().servers().stream()
                 .filter(ClusterStatus.Peer::up)
-                .map(ClusterStatus.Peer::id)
-                .filter(node -> mayBeBusy(node, key))
-                .map(node -> askBriefly(node, key)));
+                .map(ClusterStatus.Peer::id);
     }
 
     /** Completes with true when the predecessors or their nodes have ended, or with false when the caller no longer waits. */
@@ -86,7 +92,7 @@ public final class FinalInputBarrier {
         } else {
             timers.after(
                     POLL_INTERVAL,
-                    () -> concatenate(busy.stream().map(each -> ask(each.node, each.id)))
+                    () -> concatenate(busy.stream().map(this::askAbout))
                             .thenAccept(remaining -> poll(remaining, isWaiting, ended)));
         }
     }
@@ -107,14 +113,16 @@ public final class FinalInputBarrier {
                 : cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
     }
 
-    private CompletableFuture<List<Predecessor>> askBriefly(NodeId node, String key) {
-        CompletableFuture<List<Predecessor>> answer = ask(node, key);
-        timers.after(ANSWER_TIMEOUT, () -> answer.complete(List.of()));
-        return answer;
+    /** A node that is slow to answer may still have the input, so it counts as busy while it is up. */
+    private CompletableFuture<List<Predecessor>> askAbout(Predecessor predecessor) {
+        return ask(
+                predecessor.node,
+                predecessor.id,
+                () -> runningNodes().anyMatch(predecessor.node::equals) ? List.of(predecessor) : List.of());
     }
 
-    private CompletableFuture<List<Predecessor>> ask(NodeId node, String key) {
-        return cluster.rpc()
+    private CompletableFuture<List<Predecessor>> ask(NodeId node, String key, Supplier<List<Predecessor>> ifSlow) {
+        CompletableFuture<List<Predecessor>> answer = cluster.rpc()
                 .call(node, SUBJECT, key.getBytes(StandardCharsets.UTF_8))
                 .thenApply(ids -> new String(ids, StandardCharsets.UTF_8)
                         .lines()
@@ -122,6 +130,12 @@ public final class FinalInputBarrier {
                         .toList())
                 .exceptionally(unreachable -> List.of())
                 .toCompletableFuture();
+        timers.after(ANSWER_TIMEOUT, () -> {
+            if (!answer.isDone()) {
+                answer.complete(ifSlow.get());
+            }
+        });
+        return answer;
     }
 
     private Stream<String> busyHere(String key) {
