@@ -255,7 +255,12 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         adoptions.schedule(known.session(), isService, () -> {
             Binding now = waiting(known);
             if (now != null && cluster.bus().loop() instanceof EventLoop loop) {
-                migration.adopt(now, loop);
+                migration.adopt(now, loop).thenRun(() -> {
+                    // A session that still waits has only one copy, so a failed move is repeated.
+                    if (acceptsSessions && waiting(known) != null) {
+                        scheduleAdoption(known);
+                    }
+                });
             }
         });
     }
