@@ -22,6 +22,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -345,6 +346,11 @@ final class RoutingAndSessionWiring {
         @Override
         public void routeReceived(Stanza stanza, Endpoint sender) {
             router.routeReceived(stanza, sender);
+        }
+
+        @Override
+        public @Nullable CompletionStage<?> prepareRequest(Iq request, Jid sender) {
+            return router.prepareRequest(request, sender);
         }
 
         @Override

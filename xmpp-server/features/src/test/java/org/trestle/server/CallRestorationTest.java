@@ -145,6 +145,25 @@ final class CallRestorationTest extends BridgeHandoverFixture {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aBanReachesTheBridgeOnlyAfterItsSendersNodeHasRecordedIt(boolean isFromComponent) throws Exception {
+        meet(Kind.STANDARD, "ann", "eve");
+        program.affiliations.put("bot", "owner");
+        Peer sender = isFromComponent ? cluster.node(1).component("cb2") : user("ann");
+        users.put("sender", sender);
+        cluster.log().stall(cluster.node(1).self());
+        Element ban = Element.parse("<query xmlns='" + MUC + "#admin'><item jid='eve@" + TestCluster.DOMAIN
+                + "' affiliation='outcast'/></query>");
+        sender.send(Iq.of(Iq.Type.SET, isFromComponent ? Jid.of("bot@" + sender.jid) : null, CALL, "ban", ban));
+        pass(1);
+        assertNull(program.affiliations.get("eve"));
+        cluster.log().release(cluster.node(1).self());
+        pass(1);
+        switchTo("b", newProgram());
+        assertEquals("outcast", program.affiliations.get("eve"));
+    }
+
     @Test
     void theFirstParticipantDoesNotInheritTheRoomOfAnAbsentOwner() throws Exception {
         meet(Kind.STANDARD, "ann", "ben", "cy");

@@ -21,6 +21,7 @@ import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -346,6 +347,11 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         Jid from = stanza.from();
         // A client may omit its resource, which the server adds later.
         return from == null || address() instanceof FullJid ? address() : from;
+    }
+
+    @Override
+    public final @Nullable CompletionStage<?> prepareRequest(Iq request) {
+        return willResend() ? null : context().router().prepareRequest(request, addressOf(request));
     }
 
     @Override

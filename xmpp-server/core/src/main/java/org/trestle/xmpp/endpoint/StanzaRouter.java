@@ -1,7 +1,9 @@
 package org.trestle.xmpp.endpoint;
 
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
@@ -27,6 +29,11 @@ public interface StanzaRouter {
      */
     default void routeReceived(Stanza stanza, Endpoint sender) {
         route(stanza, sender);
+    }
+
+    /** Returns the stage for which a peer's request must wait, because it may change the settings of a call, or null. */
+    default @Nullable CompletionStage<?> prepareRequest(Iq request, Jid sender) {
+        return null;
     }
 
     /**

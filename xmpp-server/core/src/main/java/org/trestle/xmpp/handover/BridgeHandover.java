@@ -124,7 +124,7 @@ public final class BridgeHandover implements AutoCloseable {
         records = new CallRecordStore(cluster, leases, timers, registry);
         recorder = new CallRecorder(records, instances, timers);
         cleaner = new CallRecordCleaner(cluster, records, instances, leases, timers, this::isValid);
-        joins = new CallJoinStore(instances, guests, recorder);
+        joins = new CallJoinStore(instances, guests);
         fetcher = new JoinFetcher(
                 cluster, endpoints, joins, timers, (join, sender) -> routing().isAllowed(join, sender));
         subscriptions = List.of(

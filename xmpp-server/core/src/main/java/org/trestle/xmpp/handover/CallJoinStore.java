@@ -13,7 +13,6 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.session.DirectedPresenceRecorder;
@@ -36,14 +35,9 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
 
     private final BridgeInstances instances;
     private final GuestReadmitter guests;
-    private final CallRecorder recorder;
     private final Map<UserSession, List<CallJoin>> bySession = new ConcurrentHashMap<>();
 
-    /** The request for which each session is waiting. */
-    private final Map<UserSession, Iq> preparing = new ConcurrentHashMap<>();
-
-    CallJoinStore(BridgeInstances instances, GuestReadmitter guests, CallRecorder recorder) {
-        this.recorder = recorder;
+    CallJoinStore(BridgeInstances instances, GuestReadmitter guests) {
         this.instances = instances;
         this.guests = guests;
     }
@@ -56,18 +50,6 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
         CompletableFuture<?> answer =
                 connection == null ? null : guests.readmit(session.address().bareJid(), connection);
         return answer == null || answer.isDone() ? null : answer;
-    }
-
-    @Override
-    public @Nullable CompletionStage<?> prepareRequest(UserSession session, Iq request) {
-        if (request.equals(preparing.remove(session))) {
-            return null;
-        }
-        CompletionStage<?> committed = recorder.recordRequest(request, session.address());
-        if (committed != null) {
-            preparing.put(session, request);
-        }
-        return committed;
     }
 
     @Override
@@ -124,7 +106,6 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
     /** Forgets a session that has ended or has moved away. */
     public void remove(UserSession session) {
         bySession.remove(session);
-        preparing.remove(session);
     }
 
     private void save(UserSession session, List<CallJoin> joins) {

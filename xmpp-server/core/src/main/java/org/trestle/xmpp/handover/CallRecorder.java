@@ -62,11 +62,10 @@ public final class CallRecorder {
     }
 
     /**
-     * Records a request that may change a call's settings. A local session waits for the result before it sends the request, so that the
+     * Records a request that may change a call's settings. The sender's node waits for the result before it sends the request, so that the
      * loss of the bridge's node cannot hide the change. Returns null if there is nothing to record.
      */
-    @Nullable
-    CompletionStage<?> recordRequest(Iq request, Jid sender) {
+    public @Nullable CompletionStage<?> recordRequest(Iq request, Jid sender) {
         Jid call = request.to();
         String namespace = request.type() == Iq.Type.SET ? request.content().firstNamespace() : null;
         if (!(Muc.ADMIN.equals(namespace) || Muc.OWNER.equals(namespace))

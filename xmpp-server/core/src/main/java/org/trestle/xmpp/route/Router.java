@@ -3,6 +3,7 @@ package org.trestle.xmpp.route;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -351,6 +352,11 @@ public final class Router implements StanzaRouter {
         } else {
             dispatch(Envelope.of(stanza, source), null);
         }
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> prepareRequest(Iq request, Jid sender) {
+        return dependencies.handover().recorder().recordRequest(request, sender);
     }
 
     @Override

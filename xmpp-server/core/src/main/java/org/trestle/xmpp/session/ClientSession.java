@@ -191,11 +191,6 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     @Override
-    public @Nullable CompletionStage<?> prepareRequest(Iq request) {
-        return willResend() ? null : sessionContext().recorder().prepareRequest(this, request);
-    }
-
-    @Override
     public void handle(Stanza stanza) {
         if ((order.deferredPosition() != null && !mayHandleWaitingStanzas()) || wasRefused()) {
             return;

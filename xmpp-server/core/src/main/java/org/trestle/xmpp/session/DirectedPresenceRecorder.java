@@ -4,7 +4,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 
@@ -22,10 +21,6 @@ public interface DirectedPresenceRecorder {
     /** Returns the stage for which available presence to a component must wait, or null. */
     @Nullable
     CompletionStage<?> prepare(UserSession session, Jid to);
-
-    /** Returns the stage for which a request must wait, because it may change the settings of a call, or null. */
-    @Nullable
-    CompletionStage<?> prepareRequest(UserSession session, Iq request);
 
     /**
      * Records available or unavailable presence before the session updates its recipients. Returns the error with which the presence must

@@ -86,7 +86,7 @@ public final class SenderStanzaSequencer {
             return null;
         }
 
-        /** Does the same for an IQ of the type {@code set}. */
+        /** Does the same for an IQ of the type {@code set}, but is not called again for it. */
         default @Nullable CompletionStage<?> prepareRequest(Iq request) {
             return null;
         }
@@ -190,6 +190,10 @@ public final class SenderStanzaSequencer {
     private @Nullable CompletionStage<?> busConfirmation;
     private boolean confirmingUrgently;
     private boolean preparing;
+
+    /** The request that is being prepared, or has been. */
+    private @Nullable Iq prepared;
+
     private @Nullable CompletionStage<?> lastJournaled;
     private boolean awaitingFailover;
     private boolean awaitingServiceFailover;
@@ -358,7 +362,11 @@ public final class SenderStanzaSequencer {
         if (stanza instanceof Presence presence) {
             preparation = preparing ? null : sender.prepare(presence);
         } else if (stanza instanceof Iq request && request.type() == Iq.Type.SET) {
-            preparation = preparing ? null : sender.prepareRequest(request);
+            if (preparing) {
+                return false;
+            }
+            preparation = request.equals(prepared) ? null : sender.prepareRequest(request);
+            prepared = preparation == null ? null : request;
         } else {
             return true;
         }
