@@ -14,7 +14,6 @@ import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.logs.Logs;
 import org.trestle.runtime.process.DataDirectoryOwnership;
-import org.trestle.runtime.process.HeapGrowthPolicy;
 import org.trestle.runtime.process.InstallationEnvironment;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.process.SighupHandler;
@@ -69,7 +68,6 @@ public final class Main {
         }
         Logs.set(config.node().log());
         HostTrustStore.install();
-        HeapGrowthPolicy.install();
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
             System.setProperty(
                     "io.netty.handler.ssl.noOpenSsl",

@@ -131,22 +131,17 @@ final class LauncherArgumentsTest {
     @ParameterizedTest
     @CsvSource({
         "TRESTLE_JAVA_OPTS, '', true",
-        "TRESTLE_JAVA_OPTS, -Xmx8g, true",
-        "TRESTLE_JAVA_OPTS, -XX:MaxRAMPercentage=40, true",
-        "TRESTLE_JAVA_OPTS, -XX:+UseG1GC -XX:+PrintTenuringDistribution -Dplace=/srv/NewSize-Xmn, true",
-        "TRESTLE_JAVA_OPTS, -XX:+UseShenandoahGC, false",
-        "TRESTLE_JAVA_OPTS, -XX:MinHeapFreeRatio=10, false",
-        "JDK_JAVA_OPTIONS, -Xmx1g -XX:MaxTenuringThreshold=4, false",
-        "JAVA_TOOL_OPTIONS, -XX:InitiatingHeapOccupancyPercent=30, false"
+        "TRESTLE_JAVA_OPTS, -XX:+UseG1GC -Dplace=/srv/MaxRAM-Xmx, true",
+        "TRESTLE_JAVA_OPTS, -Xmx8g, false",
+        "JDK_JAVA_OPTIONS, -XX:MaxRAMPercentage=40, false",
+        "JAVA_TOOL_OPTIONS, -XX:+UseShenandoahGC, false"
     })
-    void aHeapFollowsItsLiveDataUnlessTheOperatorTunesTheCollector(String variable, String options, boolean follows)
+    void aHeapWithTheDefaultMaximumGrowsInSmallSteps(String variable, String options, boolean hasSmallSteps)
             throws Exception {
         environment.put(variable, options);
-        List<String> received = javaArguments("run");
-        for (String option : List.of(
-                "-Dheap.followsLiveData=true", "-XX:G1ExpandByPercentOfAvailable=0", "-XX:MaxTenuringThreshold=1")) {
-            assertEquals(follows, received.contains(option), option);
-        }
+        assertEquals(
+                hasSmallSteps,
+                javaArguments("run").stream().anyMatch(each -> each.startsWith("-XX:G1ExpandByPercentOfAvailable=")));
     }
 
     @Test
