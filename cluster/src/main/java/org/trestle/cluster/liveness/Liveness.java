@@ -445,10 +445,7 @@ public final class Liveness implements AutoCloseable {
     private boolean isAppliedEverywhere(long index, @Nullable NodeId owner, Predicate<NodeId> evenIfSlow) {
         long now = timers.nanos();
         for (NodeId member : members.members()) {
-            if (!member.equals(transport.self())
-                    && pings.applied(member) < index
-                    && !members.isWitness(member)
-                    && mayServe(member)
+            if (lacks(member, index)
                     && (member.equals(owner)
                             || (reachable(member, now) && !slowMembers.isSlow(member))
                             || evenIfSlow.test(member))) {
@@ -456,6 +453,13 @@ public final class Liveness implements AutoCloseable {
             }
         }
         return true;
+    }
+
+    private boolean lacks(NodeId member, long index) {
+        return !member.equals(transport.self())
+                && pings.applied(member) < index
+                && !members.isWitness(member)
+                && mayServe(member);
     }
 
     /** Returns whether the member might still serve: it was not declared lost, and its process has not exited. */
@@ -498,14 +502,24 @@ public final class Liveness implements AutoCloseable {
     /**
      * Like {@link #awaitAppliedEverywhere(long)}, but also waits for {@code owner} if that node is unreachable. The
      * entry takes a JID or component away from {@code owner}, which may keep using it until it has applied the entry,
-     * is declared lost, or its lease expires.
+     * is declared lost, or its lease expires. An owner that still answers keeps its lease, so the wait for it has no limit.
      */
     public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
         timeMembers(index);
         return waiting.await(
-                index,
-                () -> isAppliedEverywhere(index, owner, member -> false),
-                lease.lease().plus(lease.margin()));
+                        index,
+                        () -> isAppliedEverywhere(index, owner, member -> false),
+                        lease.lease().plus(lease.margin()))
+                .thenCompose(waited -> isServingWithout(index, owner)
+                        ? awaitAppliedEverywhere(index, owner)
+                        : CompletableFuture.completedFuture(null));
+    }
+
+    private boolean isServingWithout(long index, NodeId member) {
+        return !closed
+                && lacks(member, index)
+                && members.members().contains(member)
+                && reachable(member, timers.nanos());
     }
 
     /**

@@ -292,6 +292,20 @@ final class LivenessTest {
         }
     }
 
+    /** An owner that answers pings, but does not apply the log, keeps its lease and still serves the JID. */
+    @Test
+    void aRebindWaitsForAPreviousOwnerThatIsOnlyBehind() {
+        LivenessCluster watched = serving(1);
+        int owner = follower(watched);
+        LivenessCluster.Process other = watched.at(leader(watched));
+        long unapplied = other.node().state().appliedIndex() + 1000;
+        var rebind = other.liveness().awaitAppliedEverywhere(unapplied, TestCluster.id(owner));
+        watched.advance(Duration.ofSeconds(10));
+        assertFalse(rebind.toCompletableFuture().isDone());
+        watched.kill(owner);
+        assertTrue(watched.within(Duration.ofSeconds(3), rebind.toCompletableFuture()::isDone));
+    }
+
     /** Under any network faults, no running process serves in an epoch that the cluster has ended. */
     @Test
     void aNodeDeclaredLostNeverServes() {
