@@ -88,7 +88,7 @@ abstract class TestNodeBus implements NodeBus {
     private final Map<ReturnedFrame, Long> numbersOfUndelivered = new IdentityHashMap<>();
 
     private long lastNumber;
-    private volatile CompletableFuture<Void> processable = CompletableFuture.completedFuture(null);
+    volatile CompletableFuture<Void> processable = CompletableFuture.completedFuture(null);
 
     private record Barrier(long number, EventExecutor loop, Runnable task) {}
 

@@ -65,6 +65,22 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
+    void theSendersKeepTheirFramesBeyondTheTimeoutOfAMove() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(2);
+        cluster.log().stall(next.id);
+        CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
+        awaitSubmitted(next);
+        cluster.settleAll();
+        CompletableFuture<Void> mayForget = next.processable;
+        cluster.log().timeOut(next.id);
+        assertInstanceOf(ResumeResult.NotNow.class, await(attempt));
+        assertFalse(mayForget.isDone());
+        cluster.log().release(next.id);
+        await(mayForget);
+    }
+
+    @Test
     void theFormerStandbyReroutesTheStanzasOfASessionThatIsLostDuringItsMove() throws Exception {
         String id = enabled(bob);
         Peer carol = cluster.node(2).client("carol", "c");

@@ -153,9 +153,18 @@ final class SessionMigration implements RemoteResumption {
     private CompletionStage<Optional<Binding>> submitMove(Binding from) {
         endpoints.setExpected(from.session(), true);
         CompletionStage<Optional<Binding>> moved = cluster.directory().move(from);
-        // Stanzas that arrive before this node has applied the move are buffered, and no standby has them.
-        cluster.bus().keepAtSendersUntil(moved);
+        // Stanzas that arrive before this node has applied the move are buffered, and no standby has them. A timeout
+        // does not change that.
+        cluster.bus()
+                .keepAtSendersUntil(moved.handle((binding, failure) -> outcomeAfter(failure))
+                        .thenCompose(outcome -> outcome));
         return moved;
+    }
+
+    private static CompletionStage<?> outcomeAfter(@Nullable Throwable failure) {
+        return failure != null && FailureCauses.cause(failure) instanceof CommandInFlightException inFlight
+                ? inFlight.result()
+                : CompletableFuture.completedFuture(null);
     }
 
     private boolean isAtAnotherNode(Binding knownBinding) {
@@ -212,7 +221,6 @@ final class SessionMigration implements RemoteResumption {
     /** A move that has timed out may still take effect, and other nodes then send its stanzas here before this one knows. */
     private void stopExpecting(Binding binding, @Nullable Throwable failure) {
         if (failure != null && FailureCauses.cause(failure) instanceof CommandInFlightException inFlight) {
-            cluster.bus().keepAtSendersUntil(inFlight.result());
             timedOutMoves.merge(binding.session(), 1, Integer::sum);
             inFlight.result().whenComplete((result, failed) -> {
                 Integer others = timedOutMoves.computeIfPresent(
