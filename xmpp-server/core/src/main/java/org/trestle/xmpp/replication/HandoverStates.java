@@ -113,7 +113,7 @@ final class HandoverStates {
         CompletableFuture<byte[]> provided = cache.state(moveId);
         if (inbound.journal() != null && !inbound.isSettled()) {
             // The client may not resend the stanzas that are in flight, and its next ones must not overtake them.
-            awaitStanzasInFlight(inbound.hasPendingCommits())
+            awaitStanzasInFlight(session.id(), inbound.hasPendingCommits())
                     .whenComplete((arrived, failure) -> provided.complete(failure == null ? state : overdueState));
             session.loop()
                     .schedule(() -> provided.complete(overdueState), IN_FLIGHT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
@@ -130,9 +130,12 @@ final class HandoverStates {
         return encode(replica, committed);
     }
 
-    private CompletionStage<?> awaitStanzasInFlight(boolean hasCommits) {
-        CompletableFuture<Void> framesReceived = new CompletableFuture<>();
-        cluster.bus().onAcknowledged(() -> framesReceived.complete(null));
+    private CompletionStage<?> awaitStanzasInFlight(String session, boolean hasCommits) {
+        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
+        cluster.bus().onAcknowledged(() -> acknowledged.complete(null));
+        CompletionStage<?> buffered = router.awaitBuffered(session);
+        CompletionStage<?> framesReceived =
+                buffered == null ? acknowledged : acknowledged.thenCompose(done -> buffered);
         cluster.bus().requestAcknowledgements();
         Tables tables = cluster.tables();
         return hasCommits

@@ -34,6 +34,10 @@ public interface FailoverRouting {
     @Nullable
     CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber);
 
+    /** Like {@link #awaitForwarded}, for the stanzas that are buffered for sessions only. */
+    @Nullable
+    CompletionStage<?> awaitBuffered(String sequenceId);
+
     /** Returns the sessions for whose failover this node buffers stanzas. Thread-safe. */
     List<Binding> bufferedRecipients();
 

@@ -70,8 +70,13 @@ public final class FailoverRouter implements FailoverRouting {
 
     @Override
     public @Nullable CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber) {
-        CompletionStage<?> forwarded = failoverBuffer.awaitForwarded(sequenceId);
+        CompletionStage<?> forwarded = awaitBuffered(sequenceId);
         return forwarded == null ? forComponents.apply(sequenceId, upToNumber) : forwarded;
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> awaitBuffered(String sequenceId) {
+        return failoverBuffer.awaitForwarded(sequenceId);
     }
 
     @Override
