@@ -3,6 +3,7 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.trestle.server.TestCluster.await;
 
@@ -15,6 +16,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -45,6 +49,27 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         assertEquals(1, cluster.node(1).tables.rows(OFFLINE).size());
         loseNode(0);
         return resumed(alice, 2, id, 0, 0);
+    }
+
+    @Test
+    void aStanzaThatArrivesOnItsRecipientsLoopStaysBehindAQueuedOneOfItsSender() throws Exception {
+        Peer carol = cluster.node(1).client("carol", "c");
+        Endpoint sender = carol.endpoint();
+        assertNotSame(bob.loop, carol.loop);
+        Element body = Element.of("body", "jabber:client").text("2").build();
+        bob.loop
+                .submit(() -> {
+                    carol.message(Message.Type.HEADLINE, RESOURCE, "1");
+                    carol.message(Message.Type.HEADLINE, alice.jid.toString(), "advances the sequence number");
+                    carol.loop.submit(() -> {}).get();
+                    sender.context()
+                            .router()
+                            .route(Message.of(Message.Type.HEADLINE, carol.jid, bob.jid, body), sender);
+                    return null;
+                })
+                .sync();
+        bob.expectMessage("1");
+        bob.expectMessage("2");
     }
 
     @Test

@@ -57,6 +57,7 @@ public final class StanzaDispatcher {
     private final RouteMeters meters;
     private final JidPriorityClassifier priorities;
     private final Rerouter reroute;
+    private final QueuedSenders queuedSenders = new QueuedSenders();
 
     public StanzaDispatcher(
             RouterDependencies dependencies,
@@ -165,7 +166,7 @@ public final class StanzaDispatcher {
 
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
     public boolean deliverLocally(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
-        boolean onLoop = endpoint.loop().inEventLoop();
+        boolean onLoop = endpoint.loop().inEventLoop() && !queuedSenders.contains(endpoint, envelope.session());
         // A stanza from the log that is still queued for the endpoint may be an earlier one from the same sender.
         RecipientDeliverySequencer order = endpoint.congestion().queued();
         long position = order.position();
@@ -212,7 +213,7 @@ public final class StanzaDispatcher {
             return true;
         }
         try {
-            endpoint.loop().execute(() -> order.deliver(position, delivery));
+            queuedSenders.execute(endpoint, envelope.session(), () -> order.deliver(position, delivery));
             return true;
         } catch (RejectedExecutionException stopped) {
             endpoint.congestion().unreserve(charge);
