@@ -6,6 +6,9 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
@@ -31,6 +34,7 @@ import org.trestle.runtime.process.ReverseOrderCloser;
 
 /** Builds a node's account stores and authentication mechanisms. */
 final class NodeAuthentication {
+    private static final Logger log = LoggerFactory.getLogger(NodeAuthentication.class);
     private static final int MAX_CLEANUP_TASKS = 1024;
 
     final ClusterKey clusterKey;
@@ -47,7 +51,7 @@ final class NodeAuthentication {
     final Supplier<SaslMechanisms> mechanisms;
 
     NodeAuthentication(NodeOptions options, NodeRuntime runtime, NodeHooks hooks, ReverseOrderCloser started)
-            throws IOException, PkiException {
+            throws IOException {
         NodeConfig config = options.node();
         ClusterNode cluster = runtime.cluster;
         Timers timers = runtime.timers;
@@ -79,7 +83,7 @@ final class NodeAuthentication {
                         .findOr(ExternalPasswordVerifier.class, (anyJid, anyPassword) -> null)
                         .verify(jid, password));
         callBridges = new ReplicatedCallBridgeStore(cluster.tables(), runtime.random, cleanup.names());
-        authorities = LoginMechanisms.authorities(options.xmpp().clients());
+        authorities = clientAuthorities(options, hooks);
         SaslMechanisms core = LoginMechanisms.mechanisms(
                 options.xmpp().clients(),
                 authorities,
@@ -88,6 +92,24 @@ final class NodeAuthentication {
                 runtime.timers::now,
                 runtime.metrics);
         mechanisms = Suppliers.memoize(() -> hooks.extended(core));
+    }
+
+    /** Users with passwords do not need the CAs, so the node starts without them if their file is unusable. */
+    private static List<X509Certificate> clientAuthorities(NodeOptions options, NodeHooks hooks) {
+        try {
+            return LoginMechanisms.authorities(options.xmpp().clients());
+        } catch (PkiException unusable) {
+            String node = options.node().node().name();
+            Alarm alarm = new Alarm(
+                    Alarm.CLIENT_CA_UNUSABLE,
+                    node,
+                    "error",
+                    node + " accepts no client certificates: " + unusable.getMessage(),
+                    "correct trestle.clients.certificate-authorities or its file, and restart the node");
+            log.warn("{}; {}", alarm.description(), alarm.remedy());
+            hooks.addAlarms(() -> List.of(alarm));
+            return List.of();
+        }
     }
 
     /**

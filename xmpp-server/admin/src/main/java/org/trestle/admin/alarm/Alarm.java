@@ -66,6 +66,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A certificate lacks a name that clients use to connect. */
     public static final String CERTIFICATE_NAME_MISSING = "certificateNameMissing";
 
+    /** A node could not read {@code trestle.clients.certificate-authorities} at its start, so it accepts no client certificates. */
+    public static final String CLIENT_CA_UNUSABLE = "clientCaUnusable";
+
     /** A renewed certificate could not be obtained or loaded. The previous certificate remains in use. */
     public static final String CERTIFICATE_NOT_RENEWED = "certificateNotRenewed";
 

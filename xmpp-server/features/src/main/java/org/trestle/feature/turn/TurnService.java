@@ -24,7 +24,6 @@ import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.network.HostNetworkMonitor;
 import org.trestle.runtime.pki.CertificateProblem;
 import org.trestle.runtime.pki.PkiDirectory;
-import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.relay.EmbeddedTurnRelay;
 import org.trestle.runtime.relay.NatBypassRoutePlanner;
 import org.trestle.runtime.relay.RelayAddressPlan;
@@ -82,7 +81,7 @@ public final class TurnService implements TurnAdminOperations {
             HostNetworkMonitor network,
             Timers timers) {}
 
-    public TurnService(Dependencies dependencies) throws PkiException {
+    public TurnService(Dependencies dependencies) {
         this.dependencies = dependencies;
         this.config = dependencies.config();
         this.journal = new RelayEventLogger(() -> dependencies.timers().now().toEpochMilli());

@@ -42,7 +42,7 @@ public final class TurnTlsIdentityProvider {
     private final Supplier<Instant> clock;
     private final SniKeyManager keys;
 
-    TurnTlsIdentityProvider(TurnService.Dependencies dependencies, LocalTurnSettings state) throws PkiException {
+    TurnTlsIdentityProvider(TurnService.Dependencies dependencies, LocalTurnSettings state) {
         this.fallback = dependencies.fallback();
         this.clock = dependencies.timers()::now;
         this.source = new TlsIdentityProvider(new TlsIdentityProvider.Dependencies(
@@ -53,7 +53,16 @@ public final class TurnTlsIdentityProvider {
                 fallback::get,
                 CertificateValidator.of(dependencies.node()),
                 clock));
-        this.keys = new SniKeyManager(source.read(state.certificate()));
+        this.keys = new SniKeyManager(initial(state));
+    }
+
+    /** The node must start without the relay's files. Its own certificate stands in for them, with an alarm. */
+    private ServerIdentity initial(LocalTurnSettings state) {
+        try {
+            return source.read(state.certificate());
+        } catch (PkiException unusable) {
+            return source.renew(state.certificate(), fallback.get(), null);
+        }
     }
 
     /**

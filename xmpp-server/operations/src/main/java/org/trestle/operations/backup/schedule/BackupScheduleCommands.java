@@ -224,7 +224,7 @@ public final class BackupScheduleCommands implements Subsystem {
                 throw new ConsoleException(
                         reply.getKey() + " cannot write to " + directory + ": "
                                 + reply.getValue().get(0).get(0)
-                                + "; every node needs the directory, and a systemd service needs it in ReadWritePaths. Nothing was changed");
+                                + "; every node needs the directory, and a systemd service needs it in ReadWritePaths, with a - before the path. Nothing was changed");
             }
         }
         return replies.unresponsive().stream()
