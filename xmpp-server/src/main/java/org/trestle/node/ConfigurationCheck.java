@@ -27,6 +27,7 @@ import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.TlsIdentityProvider;
 import org.trestle.runtime.ports.ListenAddresses;
 import org.trestle.runtime.ports.PortCheck.Port;
+import org.trestle.runtime.process.DataDirectoryAccess;
 import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.RelayAddressPlanner;
 import org.trestle.runtime.relay.RelayAddressTracker;
@@ -84,6 +85,9 @@ final class ConfigurationCheck {
     }
 
     private void checkDataDirectory() {
+        if (problems.addAll(DataDirectoryAccess.problems(config.data(), System.getenv()))) {
+            return;
+        }
         Path existing = config.data();
         while (existing != null && !Files.exists(existing)) {
             existing = existing.getParent();

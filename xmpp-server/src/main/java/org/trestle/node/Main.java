@@ -1,6 +1,8 @@
 package org.trestle.node;
 
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
@@ -13,12 +15,14 @@ import org.trestle.net.ServerTls;
 import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.logs.Logs;
+import org.trestle.runtime.process.DataDirectoryAccess;
 import org.trestle.runtime.process.DataDirectoryOwnership;
 import org.trestle.runtime.process.InstallationEnvironment;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.process.SighupHandler;
 import org.trestle.runtime.process.StartException;
 import org.trestle.runtime.process.SystemdNotifier;
+import org.trestle.runtime.shell.DataDirectoryLocator;
 
 /** The entry point of {@code trestle run}, which runs one node until it is stopped. */
 public final class Main {
@@ -85,6 +89,18 @@ public final class Main {
                 node.renew();
             }
         });
+        Path data = config.node().data();
+        String inaccessible = DataDirectoryAccess.problem(data, System.getenv());
+        if (inaccessible != null) {
+            err.println("trestle: cannot start the node: " + inaccessible);
+            return 1;
+        }
+        DataDirectoryAccess.problems(data, System.getenv()).forEach(log::warn);
+        try {
+            DataDirectoryLocator.publish(data);
+        } catch (IOException failure) {
+            log.warn("commands need --node {}, because the node cannot record it: {}", data, failure.toString());
+        }
         try {
             Node node = Node.start(config);
             running.set(node);
@@ -94,7 +110,7 @@ public final class Main {
             return 0;
         } catch (StartException failed) {
             err.println("trestle: cannot start the node: "
-                    + DataDirectoryOwnership.explain(failed, config.node().data(), System.getProperty("user.name")));
+                    + DataDirectoryOwnership.explain(failed, data, System.getProperty("user.name")));
             return 1;
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();

@@ -91,7 +91,7 @@ public final class Manual {
                 .section("Environment")
                 .entry(
                         List.of("TRESTLE_NODE"),
-                        "the data directory if --node is not given; the default is /var/lib/trestle")
+                        "the data directory if --node is not given; the default is that of the running service, or /var/lib/trestle")
                 .section("See also")
                 .text(seeAlso)
                 .page();

@@ -62,9 +62,10 @@ public final class DataDirectoryOwnership {
         try {
             if (Path.of(denied).startsWith(data)
                     && Files.getOwner(data).getName().equals(user)) {
+                Path real = Files.isSymbolicLink(data) ? data.toRealPath() : data; // "chown -R" follows no link.
                 return "permission denied: the user " + user + " cannot open " + denied + describeOwner(Path.of(denied))
                         + ". This happens after a node or a restore has run as another user, such as root. Run this "
-                        + "as root: \"chown -R " + user + ": " + data + " && chmod -R u+rwX " + data + "\"";
+                        + "as root: \"chown -R " + user + ": " + real + " && chmod -R u+rwX " + real + "\"";
             }
         } catch (IOException unknownOwner) {
             return message;

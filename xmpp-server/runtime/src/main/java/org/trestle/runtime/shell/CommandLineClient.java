@@ -56,7 +56,7 @@ public final class CommandLineClient {
             trestle space|call|bridge COMMAND          spaces, their live calls, and the call bridge that hosts them
             trestle settings export|diff|apply         the settings of the cluster as one file
             trestle [--node DIR] COMMAND               any of these commands, and those that begin with "node"
-            DIR is the node's data directory; default: $TRESTLE_NODE, then /var/lib/trestle
+            DIR is the node's data directory; default: $TRESTLE_NODE, then that of the service, then /var/lib/trestle
             Every program takes --version and help; the commands are:
             """;
 
@@ -98,8 +98,7 @@ public final class CommandLineClient {
 
     private int run(List<String> commandLine) throws IOException {
         json = commandLine.contains("--json");
-        String named = Utf8Input.variable("TRESTLE_NODE");
-        String directory = named == null ? DEFAULT_DIRECTORY : named;
+        String directory = DataDirectoryLocator.find();
         for (int i = 0; i < commandLine.size(); i++) {
             String word = commandLine.get(i);
             if (!Utf8Input.isValid(word)) {

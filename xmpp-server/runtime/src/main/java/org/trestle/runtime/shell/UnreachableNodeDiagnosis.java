@@ -64,11 +64,27 @@ final class UnreachableNodeDiagnosis {
         return null;
     }
 
+    /** The list has the name under which the node has bound its socket, and either name may contain a link. */
     static boolean listens(Path socket) {
         try {
-            String all = new String(Files.readAllBytes(SOCKETS), StandardCharsets.UTF_8);
-            return all.contains(" ".concat(socket.toString()).concat("\n"));
+            for (String line : new String(Files.readAllBytes(SOCKETS), StandardCharsets.UTF_8).split("\n", -1)) {
+                int name = line.indexOf(" /");
+                if (name >= 0
+                        && line.endsWith("/".concat(socket.getFileName().toString()))
+                        && isInSameDirectory(socket, Utf8Input.path(line.substring(name + 1)))) {
+                    return true;
+                }
+            }
+            return false;
         } catch (IOException unknown) {
+            return false;
+        }
+    }
+
+    private static boolean isInSameDirectory(Path one, Path other) {
+        try {
+            return Files.isSameFile(one.resolveSibling(""), other.resolveSibling(""));
+        } catch (IOException inaccessible) {
             return false;
         }
     }

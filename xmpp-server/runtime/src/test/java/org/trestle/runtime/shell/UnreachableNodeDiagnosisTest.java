@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +49,18 @@ final class UnreachableNodeDiagnosisTest {
         try (ConsoleServer server = ConsoleServer.open(directory, 1, (invocation, terminal) -> 0)) {
             assertTrue(UnreachableNodeDiagnosis.listens(socket));
             assertFalse(UnreachableNodeDiagnosis.listens(directory.resolve("other.sock")));
+        }
+    }
+
+    @Test
+    void aNodeIsFoundUnderEveryNameOfItsDirectory() throws Exception {
+        Path target = Files.createDirectory(directory.resolve("target"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), target);
+        for (Path bound : List.of(target, link)) {
+            try (ConsoleServer server = ConsoleServer.open(bound, 1, (invocation, terminal) -> 0)) {
+                assertTrue(CommandLineClient.isRunning(target) && CommandLineClient.isRunning(link));
+                assertFalse(CommandLineClient.isRunning(directory));
+            }
         }
     }
 }

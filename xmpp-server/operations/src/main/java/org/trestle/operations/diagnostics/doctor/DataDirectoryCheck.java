@@ -48,7 +48,9 @@ public final class DataDirectoryCheck {
     }
 
     public static List<DiagnosticFinding> findings(Path data) throws IOException {
-        DataDirectoryCheck files = new DataDirectoryCheck(data, Files.getOwner(data));
+        // Neither the walk nor the suggested "chown -R" follows a link.
+        DataDirectoryCheck files =
+                new DataDirectoryCheck(Files.isSymbolicLink(data) ? data.toRealPath() : data, Files.getOwner(data));
         files.walk();
         return files.inaccessible.stream().map(files::finding).limit(1).toList();
     }

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.runtime.config.NodeConfig;
@@ -19,7 +20,9 @@ import org.trestle.runtime.pki.CertificateChecks;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.TlsIdentityProvider;
 import org.trestle.runtime.ports.PortCheck;
+import org.trestle.runtime.process.DataDirectoryAccess;
 import org.trestle.runtime.settings.LocalNodeSettings;
+import org.trestle.runtime.shell.CommandLineClient;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.ResponsivenessProbe;
 
@@ -94,6 +97,17 @@ public final class StartupDiagnosis {
     }
 
     private void checkFiles() {
+        Path standard = Path.of(CommandLineClient.DEFAULT_DIRECTORY);
+        if (config.data().equals(standard) && Files.isSymbolicLink(standard)) {
+            found.add(finding(
+                    standard + " is a link, with which systemd may refuse to start the service",
+                    "replace the link with a directory, and mount the data there"));
+        }
+        // The doctor does not run in the service, so it can judge only the links.
+        for (String problem : DataDirectoryAccess.problems(config.data(), Map.of())) {
+            String[] parts = problem.split("; ", 2);
+            found.add(finding(parts[0], parts[1]));
+        }
         try {
             if (Files.isDirectory(config.data())) {
                 found.addAll(DataDirectoryCheck.findings(config.data()));

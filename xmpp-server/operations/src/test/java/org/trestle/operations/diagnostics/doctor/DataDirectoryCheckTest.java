@@ -46,5 +46,8 @@ final class DataDirectoryCheckTest {
         assertEquals(List.of(), DataDirectoryCheck.findings(data));
         Files.move(closed, data.resolve("store"));
         assertEquals(1, DataDirectoryCheck.findings(data).size());
+
+        Path link = Files.createSymbolicLink(data.resolve("link"), data);
+        assertEquals(DataDirectoryCheck.findings(data.toRealPath()), DataDirectoryCheck.findings(link));
     }
 }
