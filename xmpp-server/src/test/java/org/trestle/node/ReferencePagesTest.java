@@ -44,6 +44,9 @@ final class ReferencePagesTest {
                 A command is sent to the running node on the same host. The same commands are available over SSH, where the word
                 `trestle` is optional, and through the [HTTP API](http-api.md).
 
+                `xmpp` and `trestle` accept each other's commands, and this manual uses the name of the tables below. The exceptions are `user` and `status`,
+                which mean something else under each name, and words such as `restart`, `drain` and `certs`, which several groups have and which need their group.
+
                 On a terminal, `xmpp help` and `trestle help` show the main commands and the topics, and `xmpp help cluster` shows one topic with an
                 example. With `--all`, or in a pipe, they print one line for each command.
 

@@ -26,6 +26,7 @@ final class LauncherArgumentsTest {
     Path home;
 
     private final Map<String, String> environment = new HashMap<>();
+    private String program = "trestle";
 
     @BeforeEach
     void programs() throws IOException {
@@ -43,7 +44,7 @@ final class LauncherArgumentsTest {
 
     private List<String> javaArguments(String... words) throws Exception {
         List<String> command =
-                new ArrayList<>(List.of(home.resolve("bin/trestle").toString()));
+                new ArrayList<>(List.of(home.resolve("bin").resolve(program).toString()));
         command.addAll(List.of(words));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("JAVA_HOME", home.resolve("java").toString());
@@ -142,6 +143,17 @@ final class LauncherArgumentsTest {
         assertEquals(
                 hasSmallSteps,
                 javaArguments("run").stream().anyMatch(each -> each.startsWith("-XX:G1ExpandByPercentOfAvailable=")));
+    }
+
+    @Test
+    void theProgramsWithoutANodeRunUnderBothNames() throws Exception {
+        program = "xmpp";
+        executable(home.resolve("bin/xmpp"), Files.readString(home.resolve("bin/trestle")));
+        assertEquals("ConfigMain|check|--config|x", runs("--config", "x", "config", "check"));
+        assertEquals("BackupMain|check|a.bak", runs("backup", "check", "a.bak"));
+        assertEquals("Main|--node|x", runs("run", "--node", "x"));
+        assertEquals("ConsoleClient|trestle|version", runs("version"));
+        assertEquals("ConsoleClient|xmpp|user|del|backup", runs("user", "del", "backup"));
     }
 
     @Test

@@ -108,9 +108,8 @@ public final class CommandDispatcher implements Console {
             typed.remove("help");
         }
         boolean listsAll = help && typed.remove("--all");
-        if (user.mayAbbreviate()) {
-            typed = matcher.expandAbbreviations(typed);
-        }
+        List<String> original = typed;
+        typed = user.mayAbbreviate() ? matcher.expandAbbreviations(typed) : matcher.withOwnProgram(typed);
         ConsoleCommand<?> command = find(typed);
         if (command == null) {
             typed = matcher.normalizeCase(typed);
@@ -126,7 +125,9 @@ public final class CommandDispatcher implements Console {
             return new CommandResult<>(HelpPage.of(matcher, typed, options, screen), HelpPage.FIELDS);
         }
         if (command == null) {
-            throw unknownCommand == null ? matcher.unknown(typed) : new ConsoleException(unknownCommand);
+            throw unknownCommand == null
+                    ? matcher.unknown(CommandMatcher.hasEquivalent(original) ? original : typed)
+                    : new ConsoleException(unknownCommand);
         }
         ConsoleRequest request =
                 request(command, typed.subList(command.path().size(), typed.size()), terminal, json, user);

@@ -6,12 +6,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.config.SpellingSuggestions;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Matches typed words against command names, and lists the words that may follow. */
 public final class CommandMatcher {
+    private static final String XMPP = "xmpp";
+
     /** Abbreviations that keep their meaning although another command word begins with them too, because runbooks use them. */
     private static final Map<String, String> ESTABLISHED = Map.of("cl", "cluster");
 
@@ -72,8 +75,45 @@ public final class CommandMatcher {
         return words;
     }
 
+    /**
+     * Adds or removes a leading {@code xmpp}, so that a command works under both program names. A word that has a meaning
+     * under the typed name keeps it.
+     */
+    List<String> withOwnProgram(List<String> typed) {
+        boolean hasXmpp = !typed.isEmpty() && typed.get(0).equals(XMPP);
+        List<String> words = typed.subList(hasXmpp ? 1 : 0, typed.size());
+        if (words.isEmpty()) {
+            return typed;
+        }
+        String word = words.get(0).toLowerCase(Locale.ROOT);
+        boolean belongsToXmpp = next(List.of(XMPP)).contains(word);
+        if (belongsToXmpp == next(List.of()).contains(word) || belongsToXmpp == hasXmpp) {
+            return typed;
+        }
+        return hasXmpp ? words : isAmbiguous(word) ? typed : prepend(XMPP, words);
+    }
+
+    /** Returns whether the word is a complete command of XMPP and of something else, as "restart" is. */
+    private boolean isAmbiguous(String word) {
+        List<String> owners = commands.stream()
+                .map(ConsoleCommand::path)
+                .filter(path -> path.size() == 2 && path.get(1).equals(word))
+                .map(path -> path.get(0))
+                .toList();
+        return owners.contains(XMPP) && owners.size() > 1;
+    }
+
+    private static List<String> prepend(String first, List<String> words) {
+        return Stream.concat(Stream.of(first), words.stream()).toList();
+    }
+
     /** Expands abbreviated command words: {@code xm cl st} becomes {@code xmpp cluster status}. */
     public List<String> expandAbbreviations(List<String> typed) throws ConsoleException {
+        // An abbreviation takes precedence over the other program's command: "xmpp call" stands for "xmpp callbridge".
+        return expand(withOwnProgram(expand(typed)));
+    }
+
+    private List<String> expand(List<String> typed) throws ConsoleException {
         List<String> words = normalizeCase(typed);
         for (int i = 0; i < words.size(); i++) {
             List<String> before = words.subList(0, i);
@@ -111,6 +151,11 @@ public final class CommandMatcher {
         return next.stream().filter(each -> each.startsWith(start)).toList();
     }
 
+    /** Returns whether the words begin with a command family of Cisco Meeting Server that has another meaning here. */
+    static boolean hasEquivalent(List<String> typed) {
+        return !typed.isEmpty() && EQUIVALENTS.containsKey(typed.get(0).toLowerCase(Locale.ROOT));
+    }
+
     ConsoleException unknown(List<String> typed) {
         int depth = 0;
         while (depth < typed.size() && !next(typed.subList(0, depth + 1)).isEmpty()) {
@@ -126,6 +171,14 @@ public final class CommandMatcher {
         String equivalent = depth == 0 ? EQUIVALENTS.get(word.toLowerCase(Locale.ROOT)) : null;
         if (equivalent != null) {
             return new ConsoleException("unknown command \"" + word + "\"; " + equivalent);
+        }
+        // The accounts of "xmpp user" are not those of "trestle user", so the other program's command is only
+        // suggested.
+        ConsoleCommand<?> other =
+                find(typed.get(0).equals(XMPP) ? typed.subList(1, typed.size()) : prepend(XMPP, typed));
+        if (depth > 0 && other != null) {
+            return new ConsoleException(
+                    "unknown command \"" + before + " " + word + "\"; did you mean \"" + other.words() + "\"?");
         }
         List<String> suggestions = before.isEmpty() ? withFirstWordOmitted(word) : List.of();
         if (suggestions.isEmpty()) {
@@ -144,8 +197,7 @@ public final class CommandMatcher {
 
     /**
      * Finds the commands that the user may have meant if they omitted the first word, and returns the first two words
-     * of each. For example, "doctor" yields "xmpp doctor"; users omit "xmpp" because the shell form is "trestle
-     * doctor".
+     * of each. For example, "certs" yields "xmpp certs" and "turn certs".
      */
     private List<String> withFirstWordOmitted(String word) {
         return commands.stream()
