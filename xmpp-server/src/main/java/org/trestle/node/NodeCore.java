@@ -45,6 +45,7 @@ import org.trestle.operations.drain.NodeDrain;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.drain.SiteDrain;
 import org.trestle.operations.drain.SiteDrainCommands;
+import org.trestle.operations.restart.InstalledConfigCheck;
 import org.trestle.operations.sites.SiteAlarms;
 import org.trestle.operations.sites.SiteAnalyzer;
 import org.trestle.operations.sites.SiteCommands;
@@ -290,6 +291,7 @@ final class NodeCore {
         hooks.add(new RestartSlotCommands(
                 cluster,
                 timers,
+                InstalledConfigCheck.ofThisProcess(options.arguments())::require,
                 () -> drain.hasResumedStandbyRole() && runtime.store.health().isComplete(),
                 hooks::subsystems));
         hooks.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(

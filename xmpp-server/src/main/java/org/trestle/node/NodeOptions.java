@@ -20,6 +20,7 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.config.OutboundHttpOptions;
 import org.trestle.runtime.process.InstallationEnvironment;
+import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.relay.TurnOptions;
 
@@ -29,6 +30,7 @@ import org.trestle.runtime.relay.TurnOptions;
  *
  * @param startCommand the shell command that starts this node, which other nodes include in their advice to the
  *     operator
+ * @param arguments the file and the data directory that the command line names
  * @param source all options, from which the capabilities read their own
  */
 record NodeOptions(
@@ -42,6 +44,7 @@ record NodeOptions(
         AcmeConfig acme,
         ReachabilityConfig reachability,
         String startCommand,
+        Programs.Arguments arguments,
         Options source) {
 
     /**
@@ -65,6 +68,7 @@ record NodeOptions(
                 AcmeConfig.read(options),
                 ReachabilityConfig.read(options),
                 InstallationEnvironment.current().startCommand(file, data),
+                new Programs.Arguments(file, data),
                 options);
         for (Capability capability : Capabilities.declarations()) {
             capability.checkOptions(options);

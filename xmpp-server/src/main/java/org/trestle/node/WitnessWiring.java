@@ -37,6 +37,7 @@ import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.doctor.WitnessChecks;
 import org.trestle.operations.diagnostics.starvation.StarvationMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
+import org.trestle.operations.restart.InstalledConfigCheck;
 import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDefinition;
@@ -92,7 +93,12 @@ final class WitnessWiring {
         ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, null);
         MachineCommands machines = new MachineCommands(
                 cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
-        RestartSlotCommands restarts = new RestartSlotCommands(cluster, cluster.timers(), () -> true, List::of);
+        RestartSlotCommands restarts = new RestartSlotCommands(
+                cluster,
+                cluster.timers(),
+                InstalledConfigCheck.ofThisProcess(options.arguments())::require,
+                () -> true,
+                List::of);
         started.add(restarts.name(), restarts);
         restarts.start();
         CommandDispatcher commands = new CommandDispatcher(

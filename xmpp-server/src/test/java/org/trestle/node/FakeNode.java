@@ -570,7 +570,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         NodeDrain drain =
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, 0, new FrozenTimers()));
         fakes.add(new DrainCommands(drain));
-        fakes.add(new RestartSlotCommands(cluster(), new FrozenTimers(), () -> true, List::of));
+        fakes.add(new RestartSlotCommands(cluster(), new FrozenTimers(), request -> {}, () -> true, List::of));
         fakes.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),
                 drain,

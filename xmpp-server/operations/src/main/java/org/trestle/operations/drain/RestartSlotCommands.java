@@ -45,6 +45,13 @@ public final class RestartSlotCommands implements Subsystem {
                 .optional("incompleteHere", OutputSchema.FLAG, report -> report.incompleteHere() ? true : null);
     }
 
+    /** Throws if the node could not start again. May block. */
+    @FunctionalInterface
+    public interface StartCheck {
+        void require(ConsoleRequest request) throws ConsoleException;
+    }
+
+    private final StartCheck startCheck;
     private final Cluster cluster;
     private final Timers timers;
     private final RestartSlot slot;
@@ -59,7 +66,12 @@ public final class RestartSlotCommands implements Subsystem {
      * @param subsystems supplies the subsystems whose services a restart must not lose
      */
     public RestartSlotCommands(
-            Cluster cluster, Timers timers, BooleanSupplier recovered, Supplier<List<Subsystem>> subsystems) {
+            Cluster cluster,
+            Timers timers,
+            StartCheck startCheck,
+            BooleanSupplier recovered,
+            Supplier<List<Subsystem>> subsystems) {
+        this.startCheck = startCheck;
         this.cluster = cluster;
         this.timers = timers;
         this.slot = new RestartSlot(cluster, timers, recovered);
@@ -95,7 +107,7 @@ public final class RestartSlotCommands implements Subsystem {
                 CommandDefinition.change(
                         "node restart-slot take",
                         "[--wait TIME] [--stop] [--force]",
-                        "waits up to 15 minutes for this node's turn to restart; --stop: the node will stay down; --force: even if another restart is incomplete",
+                        "checks the configuration, and waits up to 15 minutes for this node's turn to restart; --stop: the node will stay down; --force: despite a failed check or an incomplete restart",
                         RestartSlotCommands::take),
                 CommandDefinition.change(
                         "node restart-slot release",
@@ -111,6 +123,9 @@ public final class RestartSlotCommands implements Subsystem {
 
     private Confirmation take(ConsoleRequest request) throws ConsoleException {
         Duration timeout = request.has(WAIT) ? DrainCommands.time(request.option(WAIT)) : DEFAULT_WAIT;
+        if (purpose(request) == Purpose.RESTART) {
+            startCheck.require(request);
+        }
         RestartSlotRequest waiting = new RestartSlotRequest(
                 slot, cluster, timers, purpose(request), verifier::workingServices, timeout, request::progress);
         Outcome outcome = waiting.attempt();

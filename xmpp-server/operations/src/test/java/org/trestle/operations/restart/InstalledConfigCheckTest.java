@@ -1,0 +1,66 @@
+package org.trestle.operations.restart;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.RecordingTerminal;
+import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** A script stands for the installed launcher. */
+final class InstalledConfigCheckTest {
+    private final RecordingTerminal terminal = new RecordingTerminal();
+
+    @TempDir
+    Path home;
+
+    private void check(String launcher, String... userPrefix) throws IOException, ConsoleException {
+        Path file = Files.writeString(
+                Files.createDirectory(home.resolve("bin")).resolve("trestle"), "#!/bin/sh\n" + launcher + "\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+        new InstalledConfigCheck(
+                        home.toString(),
+                        new Programs.Arguments(Path.of("/etc/kim's.conf"), Path.of("/srv/a b")),
+                        Map.of("SITE", "it's $HOME", "TRESTLE_JAVA_OPTS", "-Xms8g", "no.name", ""),
+                        List.of(userPrefix))
+                .require(new ConsoleRequest(List.of(), Map.of(), terminal));
+    }
+
+    @Test
+    void theCheckHasTheArgumentsAndVariablesOfTheNodeButNotItsHeap() throws Exception {
+        check("printf '%s|' \"$@\" \"$SITE\" \"$TRESTLE_JAVA_OPTS\" >\"$0.called\"");
+        assertEquals(
+                "config|check|--json|--config|/etc/kim's.conf|--node|/srv/a b|it's $HOME||",
+                Files.readString(home.resolve("bin/trestle.called")));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            echo noise >&2; echo '{"error":"no option levl"}'; exit 1 | fails: no option levl
+            echo no Java was found >&2; exit 1                        | fails: no Java was found
+            """)
+    void aFailureIsARefusal(String launcher, String reason) {
+        String message =
+                assertThrows(ConsoleException.class, () -> check(launcher)).getMessage();
+        assertTrue(message.contains(reason), message);
+    }
+
+    /** After an update of Java, a running node may be unable to start any process, and must be restarted all the more. */
+    @Test
+    void aCheckThatCannotStartRefusesNothing() throws Exception {
+        check("exit 1", home.resolve("missing").toString());
+        assertTrue(terminal.shown().startsWith("WARNING: the configuration was not checked"), terminal::shown);
+    }
+}
