@@ -148,6 +148,7 @@ public final class Capabilities {
                             core.membership,
                             core.pkiFiles,
                             core.services.xmpp,
+                            core.monitoring.restarts,
                             new NodeInvitationCreators(node))),
             capability(NodeInvitationCreators.DECLARATION, (node, core) -> NodeInvitationCreators.install(node)),
             commands(MachineCommands::definitions, (node, core) -> core.machineCommands()),

@@ -291,6 +291,7 @@ final class NodeCore {
         hooks.add(new RestartSlotCommands(
                 cluster,
                 timers,
+                monitoring.restarts,
                 InstalledConfigCheck.ofThisProcess(options.arguments())::require,
                 () -> drain.hasResumedStandbyRole() && runtime.store.health().isComplete(),
                 hooks::subsystems));

@@ -37,6 +37,7 @@ import org.trestle.operations.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.operations.diagnostics.monitoring.MeterReader;
 import org.trestle.operations.diagnostics.starvation.StarvationMonitor;
 import org.trestle.operations.drain.DrainAlarms;
+import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.store.PostgresCommands;
 import org.trestle.operations.store.StoreAlarms;
@@ -49,6 +50,7 @@ import org.trestle.xmpp.policy.DrainingNodes;
 final class NodeMonitoring {
     final LogBuffer logBuffer;
     final AddressChecks addresses;
+    final RestartMonitor restarts;
     final AlarmTracker alarms;
     final AlarmCollector allAlarms;
     final ActivityMonitor watch;
@@ -86,6 +88,7 @@ final class NodeMonitoring {
                 new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
         StarvationMonitor starvation = StarvationMonitor.start(config.node().name(), timers, runtime.metrics);
         started.add("starvation monitor", starvation);
+        restarts = new RestartMonitor(cluster, timers);
         alarms = new AlarmTracker(
                 List.of(
                         new ClusterAlarms(
@@ -118,6 +121,7 @@ final class NodeMonitoring {
                         new UnfinishedRestoreAlarms(cluster, timers::now),
                         ConfiguredSecrets.watch(options, timers::nanos),
                         new DrainAlarms(cluster),
+                        restarts,
                         starvation,
                         new OverloadAlarms(config.node().name(), runtime.metrics),
                         new ResourceBudgetAlarms(

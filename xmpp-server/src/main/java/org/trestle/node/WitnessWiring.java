@@ -36,6 +36,7 @@ import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.doctor.WitnessChecks;
 import org.trestle.operations.diagnostics.starvation.StarvationMonitor;
+import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.restart.InstalledConfigCheck;
 import org.trestle.operations.sites.WitnessAlarms;
@@ -88,14 +89,17 @@ final class WitnessWiring {
         StarvationMonitor starvation =
                 StarvationMonitor.start(config.node().name(), cluster.timers(), new SimpleMeterRegistry());
         started.add("starvation monitor", starvation);
-        Doctor doctor = doctor(options, cluster, starvation);
+        RestartMonitor restartMonitor = new RestartMonitor(cluster, cluster.timers());
+        Doctor doctor = doctor(options, cluster, starvation, restartMonitor);
         started.add("doctor", doctor);
-        ClusterCommands membership = new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, null);
+        ClusterCommands membership =
+                new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, restartMonitor, null);
         MachineCommands machines = new MachineCommands(
                 cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
         RestartSlotCommands restarts = new RestartSlotCommands(
                 cluster,
                 cluster.timers(),
+                restartMonitor,
                 InstalledConfigCheck.ofThisProcess(options.arguments())::require,
                 () -> true,
                 List::of);
@@ -124,13 +128,15 @@ final class WitnessWiring {
         return commands;
     }
 
-    private static Doctor doctor(NodeOptions options, ClusterNode cluster, StarvationMonitor starvation) {
+    private static Doctor doctor(
+            NodeOptions options, ClusterNode cluster, StarvationMonitor starvation, RestartMonitor restarts) {
         NodeConfig config = options.node();
         return Doctor.ofWitness(List.of(
                 new WitnessChecks(List.of(
                         new ClusterAlarms(
                                 cluster, new MemberStartCommandCache(cluster, options.startCommand()), member -> null),
                         new WitnessAlarms(cluster),
+                        restarts,
                         ConfiguredSecrets.watch(options, cluster.timers()::nanos),
                         starvation,
                         new ClockAlarms(cluster, cluster.time(), () -> null))),

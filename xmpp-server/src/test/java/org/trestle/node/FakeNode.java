@@ -120,6 +120,7 @@ import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.dns.FakeZones;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.drain.NodeDrain;
+import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.drain.SiteDrain;
 import org.trestle.operations.drain.SiteDrainCommands;
@@ -493,7 +494,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 callBridges,
                 new FrozenTimers(),
                 FakeJournal.of(data, cluster(), new FrozenTimers())::bridgeFailovers));
-        fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this, null));
+        RestartMonitor restarts = new RestartMonitor(cluster(), new FrozenTimers());
+        fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this, restarts, null));
         fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));
         fakes.addCommands(
                 ClusterCaCommands.definitions(),
@@ -570,7 +572,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         NodeDrain drain =
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, 0, new FrozenTimers()));
         fakes.add(new DrainCommands(drain));
-        fakes.add(new RestartSlotCommands(cluster(), new FrozenTimers(), request -> {}, () -> true, List::of));
+        fakes.add(
+                new RestartSlotCommands(cluster(), new FrozenTimers(), restarts, request -> {}, () -> true, List::of));
         fakes.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),
                 drain,

@@ -39,6 +39,9 @@ public record Alarm(String type, String about, String reason, String description
     /** An operator has drained a node, and it does not accept connections. */
     public static final String PEER_DRAINING = "xmppClusterPeerDraining";
 
+    /** A node has lost a service in its restart, has not returned, or holds the restart slot without progress. No other node gets the slot. */
+    public static final String RESTART_BLOCKED = "restartBlocked";
+
     /** The cluster, or all its relays, edges or call bridges, would stop if this site failed. */
     public static final String SITE_NOT_REDUNDANT = "siteNotRedundant";
 

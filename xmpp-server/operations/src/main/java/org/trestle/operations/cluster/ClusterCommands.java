@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.ErrorCategory;
@@ -81,6 +82,7 @@ public final class ClusterCommands implements Subsystem {
     private final Membership membership;
     private final PkiFileResolver files;
     private final XmppServiceToggle service;
+    private final AlarmTracker.Source blockedRestarts;
     private final @Nullable NodeInvitationCreators creators;
     private final MemberBuilds builds;
 
@@ -90,11 +92,13 @@ public final class ClusterCommands implements Subsystem {
             Membership membership,
             PkiFileResolver files,
             XmppServiceToggle service,
+            AlarmTracker.Source blockedRestarts,
             @Nullable NodeInvitationCreators creators) {
         this.cluster = cluster;
         this.membership = membership;
         this.files = files;
         this.service = service;
+        this.blockedRestarts = blockedRestarts;
         this.creators = creators;
         this.builds = new MemberBuilds(cluster, BuildInfo.CURRENT);
     }
@@ -193,6 +197,7 @@ public final class ClusterCommands implements Subsystem {
                 cluster.status(),
                 new DrainingNodes(cluster.tables()).all().keySet(),
                 memberBuilds,
+                blockedRestarts.now(),
                 request.has(CheckResult.OPTION));
     }
 

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterIdentity;
@@ -35,9 +36,15 @@ import org.trestle.runtime.shell.BuildInfo;
  *
  * @param draining the nodes that are draining
  * @param builds the builds of the members that have reported one
+ * @param blockedRestarts the reasons why no node gets the restart slot
  * @param checked whether the command exits with an error code if this node has no quorum or is still joining
  */
-record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, BuildInfo> builds, boolean checked) {
+record ClusterReport(
+        ClusterStatus status,
+        Set<NodeId> draining,
+        Map<NodeId, BuildInfo> builds,
+        List<Alarm> blockedRestarts,
+        boolean checked) {
     /** Tells the operator how to recover the cluster when this is the only surviving node. */
     static final String RECOVERY_ADVICE =
             "If the other nodes and their disks are permanently lost, recover from this node's "
@@ -147,6 +154,14 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             .with("quorum", QUORUM, report -> report)
             .with("notice", OutputSchema.TEXT, report -> report.status().notice())
             .optional("mayTakeOver", OutputSchema.FLAG, report -> Site.mayTakeOver(report.status()) ? true : null)
+            .optional(
+                    "blockedRestarts",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    report -> report.blockedRestarts().isEmpty()
+                            ? null
+                            : report.blockedRestarts().stream()
+                                    .map(Alarm::description)
+                                    .toList())
             .optional("histories", HISTORIES, report -> report.status().fork())
             .optional(
                     "clones",
@@ -228,6 +243,8 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
         advice(text);
         connectionProblems().forEach(problem -> text.append(problem).append(".\n"));
         copies(text);
+        blockedRestarts.forEach(
+                alarm -> text.append("Warning: " + alarm.description() + "; " + alarm.remedy() + ".\n"));
         if (status.notice() != null) {
             text.append("Notice: ").append(status.notice()).append('\n');
         }

@@ -2,7 +2,6 @@ package org.trestle.operations.drain;
 
 import static org.trestle.cluster.api.ClusterRow.INCOMPLETE_RESTART;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -56,25 +55,34 @@ final class IncompleteRestarts {
         return row == null ? null : decode(row);
     }
 
-    /** Describes the restarts for which the other members wait. A member that was stopped counts once it runs again. */
-    List<String> descriptions() {
-        List<String> descriptions = new ArrayList<>();
-        for (Restart restart : all()) {
-            member(restart)
-                    .filter(member -> restart.returns() || member.up())
-                    .ifPresent(member -> descriptions.add(describe(restart, member)));
+    /** A restart for which the other members wait. */
+    record Pending(Restart restart, Peer member) {
+        /** Returns whether the member runs, and has not reported a failure. */
+        boolean isBeingVerified() {
+            return member.up() && restart.failure().isEmpty();
         }
-        return descriptions;
+
+        String description() {
+            if (!member.up()) {
+                return member.name() + " has not returned from its restart";
+            }
+            return member.name()
+                    + (isBeingVerified()
+                            ? " is restarting"
+                            : " has lost a service in its restart (" + restart.failure() + ")");
+        }
     }
 
-    private static String describe(Restart restart, Peer member) {
-        if (!member.up()) {
-            return member.name() + " has not returned from its restart";
-        }
-        return member.name()
-                + (restart.failure().isEmpty()
-                        ? " is restarting"
-                        : " has lost a service in its restart (" + restart.failure() + ")");
+    /** Returns the restarts for which the other members wait. A member that was stopped counts once it runs again. */
+    List<Pending> pending() {
+        return all().stream()
+                .flatMap(restart -> member(restart).filter(member -> restart.returns() || member.up()).stream()
+                        .map(member -> new Pending(restart, member)))
+                .toList();
+    }
+
+    List<String> descriptions() {
+        return pending().stream().map(Pending::description).toList();
     }
 
     /** Returns the restarts of nodes that are no longer members. */

@@ -40,12 +40,22 @@ final class RestartSlot {
     /**
      * @param process identifies the process that has taken the slot
      * @param returns false if the member stops without a restart
+     * @param reboots whether its whole machine may be restarting, which takes minutes
      * @param version the version of the row
      */
-    record Holder(String node, String process, boolean returns, long version) {}
+    record Holder(String node, String process, boolean returns, boolean reboots, long version) {
+        @Nullable
+        Peer memberOf(Cluster cluster) {
+            return cluster.status().peers().stream()
+                    .filter(peer -> peer.id().value().equals(node))
+                    .findFirst()
+                    .orElse(null);
+        }
+    }
 
     private final Cluster cluster;
     private final Timers timers;
+    private final RestartMonitor monitor;
     private final BooleanSupplier recovered;
     private final String process = UUID.randomUUID().toString();
     private volatile boolean closed;
@@ -54,7 +64,8 @@ final class RestartSlot {
     private long seenVersion = Change.ABSENT;
     private long seenAtNanos;
 
-    RestartSlot(Cluster cluster, Timers timers, BooleanSupplier recovered) {
+    RestartSlot(Cluster cluster, Timers timers, RestartMonitor monitor, BooleanSupplier recovered) {
+        this.monitor = monitor;
         this.cluster = cluster;
         this.timers = timers;
         this.recovered = recovered;
@@ -63,15 +74,27 @@ final class RestartSlot {
     /** Returns the holder, or null if the slot is free. */
     @Nullable
     Holder holder() {
+        return holder(cluster);
+    }
+
+    static @Nullable Holder holder(Cluster cluster) {
         Row row = cluster.tables().get(ClusterRow.TABLE, RESTART_SLOT.key());
         if (row == null) {
             return null;
         }
         try {
+            // Below feature level 10, a holder does not say whether it reboots.
             return FORMAT.read(
-                    row.value(), in -> new Holder(in.readUTF(), in.readUTF(), in.readBoolean(), row.version()));
+                    row.value(),
+                    in -> new Holder(
+                            in.readUTF(),
+                            in.readUTF(),
+                            in.readBoolean(),
+                            in.available() == 0 || in.readBoolean(),
+                            row.version()));
         } catch (UnreadableDataException unreadable) {
-            return new Holder("an unknown node", "", false, row.version()); // It is no member, so the slot is released.
+            // It is no member, so the slot is released.
+            return new Holder("an unknown node", "", false, false, row.version());
         }
     }
 
@@ -85,15 +108,13 @@ final class RestartSlot {
     }
 
     String nameOf(Holder holder) {
-        Peer member = member(holder);
+        Peer member = holder.memberOf(cluster);
         return member == null ? holder.node() : member.name();
     }
 
-    private @Nullable Peer member(Holder holder) {
-        return cluster.status().peers().stream()
-                .filter(peer -> peer.id().value().equals(holder.node()))
-                .findFirst()
-                .orElse(null);
+    /** See {@link RestartMonitor#isStalled}. */
+    boolean isStalled(Holder holder, boolean urgent) {
+        return monitor.isStalled(holder, urgent);
     }
 
     /**
@@ -101,11 +122,14 @@ final class RestartSlot {
      *
      * @param working the services that must work again after the restart
      */
-    CompletionStage<Boolean> take(@Nullable Holder expected, boolean returns, Set<String> working) {
+    CompletionStage<Boolean> take(@Nullable Holder expected, boolean returns, boolean reboots, Set<String> working) {
         byte[] value = FORMAT.write(out -> {
             out.writeUTF(cluster.self().value());
             out.writeUTF(process);
             out.writeBoolean(returns);
+            if (cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER) {
+                out.writeBoolean(reboots);
+            }
         });
         Change.Builder change = Change.of()
                 .put(
@@ -147,6 +171,7 @@ final class RestartSlot {
         if (holder == null) {
             return CompletableFuture.completedFuture(false);
         }
+        monitor.observe(holder);
         if (holder.version() != seenVersion) {
             seenVersion = holder.version();
             seenAtNanos = timers.nanos();
@@ -156,7 +181,7 @@ final class RestartSlot {
     }
 
     private @Nullable String reasonToRelease(Holder holder) {
-        Peer member = member(holder);
+        Peer member = holder.memberOf(cluster);
         if (member == null) {
             return "it is no longer a member";
         }

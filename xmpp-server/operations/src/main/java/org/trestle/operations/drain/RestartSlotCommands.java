@@ -8,6 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.time.Timers;
@@ -28,13 +29,13 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class RestartSlotCommands implements Subsystem {
     private static final String STOP = "--stop";
     private static final String FORCE = "--force";
+    private static final String UNCONDITIONAL = "--unconditional";
+    private static final String REBOOT = "--reboot";
     private static final String WAIT = "--wait";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    /** {@code TimeoutStopSec} in {@code trestle.service} must cover this time and a drain. */
-    private static final Duration DEFAULT_WAIT = Duration.ofMinutes(15);
-
-    private record Report(@Nullable String holder, List<String> incomplete, boolean incompleteHere) {
+    private record Report(
+            @Nullable String holder, List<String> incomplete, boolean incompleteHere, List<Alarm> blocked) {
         static final OutputFields<Report> FIELDS = OutputFields.<Report>of()
                 .with("Held by", "holder", OutputSchema.TEXT, Report::holder)
                 .optional(
@@ -42,7 +43,14 @@ public final class RestartSlotCommands implements Subsystem {
                         "incomplete",
                         OutputSchema.TEXT,
                         report -> report.incomplete().isEmpty() ? null : String.join("; ", report.incomplete()))
-                .optional("incompleteHere", OutputSchema.FLAG, report -> report.incompleteHere() ? true : null);
+                .optional("incompleteHere", OutputSchema.FLAG, report -> report.incompleteHere() ? true : null)
+                .optional(
+                        "blocked",
+                        OutputSchema.TEXT,
+                        report -> report.blocked().isEmpty()
+                                ? null
+                                : report.blocked().get(0).description() + "; "
+                                        + report.blocked().get(0).remedy());
     }
 
     /** Throws if the node could not start again. May block. */
@@ -51,6 +59,7 @@ public final class RestartSlotCommands implements Subsystem {
         void require(ConsoleRequest request) throws ConsoleException;
     }
 
+    private final RestartMonitor monitor;
     private final StartCheck startCheck;
     private final Cluster cluster;
     private final Timers timers;
@@ -68,13 +77,15 @@ public final class RestartSlotCommands implements Subsystem {
     public RestartSlotCommands(
             Cluster cluster,
             Timers timers,
+            RestartMonitor monitor,
             StartCheck startCheck,
             BooleanSupplier recovered,
             Supplier<List<Subsystem>> subsystems) {
+        this.monitor = monitor;
         this.startCheck = startCheck;
         this.cluster = cluster;
         this.timers = timers;
-        this.slot = new RestartSlot(cluster, timers, recovered);
+        this.slot = new RestartSlot(cluster, timers, monitor, recovered);
         this.restarts = new IncompleteRestarts(cluster);
         this.verifier = new RestartVerifier(
                 cluster,
@@ -106,8 +117,8 @@ public final class RestartSlotCommands implements Subsystem {
                         (commands, request) -> commands.report()),
                 CommandDefinition.change(
                         "node restart-slot take",
-                        "[--wait TIME] [--stop] [--force]",
-                        "checks the configuration, and waits up to 15 minutes for this node's turn to restart; --stop: the node will stay down; --force: despite a failed check or an incomplete restart",
+                        "[--wait TIME] [--force] [--unconditional] [--reboot] [--stop]",
+                        "checks the configuration, and waits up to 15 minutes for this node's turn to restart; --force: despite a failed check or an incomplete restart; the last three options announce a restart, reboot or stop that cannot be canceled",
                         RestartSlotCommands::take),
                 CommandDefinition.change(
                         "node restart-slot release",
@@ -118,11 +129,15 @@ public final class RestartSlotCommands implements Subsystem {
 
     private Report report() {
         RestartSlot.Holder holder = slot.holder();
-        return new Report(holder == null ? null : slot.nameOf(holder), restarts.descriptions(), restarts.own() != null);
+        return new Report(
+                holder == null ? null : slot.nameOf(holder),
+                restarts.descriptions(),
+                restarts.own() != null,
+                monitor.now());
     }
 
     private Confirmation take(ConsoleRequest request) throws ConsoleException {
-        Duration timeout = request.has(WAIT) ? DrainCommands.time(request.option(WAIT)) : DEFAULT_WAIT;
+        Duration timeout = request.has(WAIT) ? DrainCommands.time(request.option(WAIT)) : null;
         if (purpose(request) == Purpose.RESTART) {
             startCheck.require(request);
         }
@@ -145,6 +160,12 @@ public final class RestartSlotCommands implements Subsystem {
     private static Purpose purpose(ConsoleRequest request) {
         if (request.has(STOP)) {
             return Purpose.STOP;
+        }
+        if (request.has(REBOOT)) {
+            return Purpose.REBOOT;
+        }
+        if (request.has(UNCONDITIONAL)) {
+            return Purpose.UNCONDITIONAL_RESTART;
         }
         return request.has(FORCE) ? Purpose.FORCED_RESTART : Purpose.RESTART;
     }

@@ -15,7 +15,10 @@ import org.trestle.xmpp.policy.DrainingNodes;
 
 /** One command's wait for the {@link RestartSlot}. It blocks, and is confined to the command's thread. */
 final class RestartSlotRequest {
-    /** How long a restart waits for members that are down or draining without holding the slot. */
+    /** {@code TimeoutStopSec} in the package's units must cover this time and a drain. */
+    static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(15);
+
+    /** How long a restart waits for members that are down, draining or broken without holding the slot. */
     static final Duration MEMBER_TIMEOUT = Duration.ofMinutes(2);
 
     /** A shorter loss of the quorum may be an election, which must not let all waiting members stop at once. */
@@ -36,8 +39,16 @@ final class RestartSlotRequest {
         RESTART,
         /** A restart that does not wait for {@link IncompleteRestarts}. */
         FORCED_RESTART,
-        /** A stop waits only for the slot, so that a whole cluster can be switched off. */
-        STOP
+        /** A restart that cannot be canceled. It waits only while another member's restart makes progress. */
+        UNCONDITIONAL_RESTART,
+        /** The same for a restart of the whole machine. */
+        REBOOT,
+        /** A stop waits only briefly for a holder that makes no progress, so that a whole cluster can be switched off. */
+        STOP;
+
+        boolean canBeRefused() {
+            return this == RESTART || this == FORCED_RESTART;
+        }
     }
 
     private final RestartSlot slot;
@@ -47,7 +58,7 @@ final class RestartSlotRequest {
     private final IncompleteRestarts restarts;
     private final Purpose purpose;
     private final Supplier<Set<String>> workingServices;
-    private final Duration timeout;
+    private final @Nullable Duration timeout;
     private final Predicate<String> progress;
     private final long startNanos;
     private long lastServingNanos;
@@ -57,6 +68,7 @@ final class RestartSlotRequest {
 
     /**
      * @param workingServices tests this member's services, and returns the names of those that work
+     * @param timeout the time that the operator has allowed, or null
      * @param progress shows a line to the operator, and returns false if the operator has disconnected
      */
     RestartSlotRequest(
@@ -65,7 +77,7 @@ final class RestartSlotRequest {
             Timers timers,
             Purpose purpose,
             Supplier<Set<String>> workingServices,
-            Duration timeout,
+            @Nullable Duration timeout,
             Predicate<String> progress) {
         this.slot = slot;
         this.cluster = cluster;
@@ -98,27 +110,66 @@ final class RestartSlotRequest {
         RestartSlot.Holder holder = slot.holder();
         if (holder != null && !slot.isSelf(holder)) {
             lastHeldNanos = timers.nanos();
-            return waitBecause(slot.nameOf(holder) + (holder.returns() ? " is restarting" : " is stopping"));
-        }
-        boolean returns = purpose != Purpose.STOP;
-        NodeStopCheck check = new NodeStopCheck(cluster.status(), draining);
-        String objection = check.objection();
-        if (returns && objection != null && !check.areOthersAvailable()) {
-            if (hasElapsed(lastHeldNanos, MEMBER_TIMEOUT)) {
-                throw refusal(objection, WAIT_REMEDY);
+            if (purpose.canBeRefused() || !slot.isStalled(holder, purpose == Purpose.STOP)) {
+                return waitBecause(slot.nameOf(holder) + (holder.returns() ? " is restarting" : " is stopping"));
             }
-            return waitBecause(objection);
+            // Taking the slot over keeps the other waiting members from stopping at the same moment.
+            report("taking the restart slot from " + slot.nameOf(holder) + ", whose restart makes no progress");
+            return take(holder, working);
         }
-        // A member whose own restart is incomplete may always restart, because that is how it gets the correction.
-        List<String> incomplete = restarts.descriptions();
-        if (purpose == Purpose.RESTART && !incomplete.isEmpty() && restarts.own() == null) {
-            lastHeldNanos = timers.nanos();
-            return waitBecause(incomplete.get(0), REPAIR_REMEDY);
+        if (purpose.canBeRefused() ? waitsForMembers() : waitsForVerification()) {
+            return Outcome.WAITING;
         }
         if (!lastReason.isEmpty()) {
             report("the restart slot is free"); // A command that was interrupted meanwhile must not take it.
         }
-        boolean taken = Await.withoutTimeout(slot.take(holder, returns, working).exceptionally(unavailable -> false));
+        return take(holder, working);
+    }
+
+    private boolean waitsForMembers() throws ConsoleException {
+        NodeStopCheck check = new NodeStopCheck(cluster.status(), draining);
+        String objection = check.objection();
+        if (objection != null && !check.areOthersAvailable()) {
+            if (hasElapsed(lastHeldNanos, MEMBER_TIMEOUT)) {
+                throw refusal(objection, WAIT_REMEDY);
+            }
+            waitBecause(objection);
+            return true;
+        }
+        // A member whose own restart is incomplete may always restart, because that is how it gets the correction.
+        List<String> incomplete = restarts.descriptions();
+        if (purpose == Purpose.FORCED_RESTART || incomplete.isEmpty() || restarts.own() != null) {
+            return false;
+        }
+        if (timeout != null) {
+            lastHeldNanos = timers.nanos();
+        } else if (hasElapsed(lastHeldNanos, MEMBER_TIMEOUT)) {
+            throw refusal(incomplete.get(0), REPAIR_REMEDY);
+        }
+        waitBecause(incomplete.get(0), REPAIR_REMEDY);
+        return true;
+    }
+
+    /** A member releases the slot before all of its services have started. */
+    private boolean waitsForVerification() throws ConsoleException {
+        if (purpose == Purpose.STOP
+                || slot.isHeldByThisProcess()
+                || hasElapsed(lastHeldNanos, RestartMonitor.SHORT_STALL_TIMEOUT)) {
+            return false;
+        }
+        for (IncompleteRestarts.Pending pending : restarts.pending()) {
+            if (pending.isBeingVerified() && !pending.member().id().equals(cluster.self())) {
+                waitBecause(pending.description());
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private Outcome take(RestartSlot.@Nullable Holder holder, Set<String> services) throws ConsoleException {
+        boolean taken =
+                Await.withoutTimeout(slot.take(holder, purpose != Purpose.STOP, purpose == Purpose.REBOOT, services)
+                        .exceptionally(unavailable -> false));
         return taken ? Outcome.TAKEN : waitBecause("the cluster has not accepted this node's request");
     }
 
@@ -127,7 +178,7 @@ final class RestartSlotRequest {
     }
 
     private Outcome waitBecause(String reason, String remedy) throws ConsoleException {
-        if (hasElapsed(startNanos, timeout)) {
+        if (hasElapsed(startNanos, timeout == null ? DEFAULT_TIMEOUT : timeout)) {
             throw refusal(reason, remedy);
         }
         if (!reason.equals(lastReason)) {

@@ -14,10 +14,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
@@ -51,7 +54,7 @@ final class RestartSlotTest {
 
     @Test
     void onlyOneOfTwoSimultaneousRequestsSucceeds() throws Exception {
-        tables.beforeNextCommit(() -> second.slot.take(null, true, Set.of()));
+        tables.beforeNextCommit(() -> second.slot.take(null, true, false, Set.of()));
 
         assertEquals(WAITING, first.restart().attempt());
         assertEquals("node2", first.slot.nameOf(first.slot.holder()));
@@ -65,8 +68,8 @@ final class RestartSlotTest {
         RestartSlotRequest next = second.restart();
         assertEquals(WAITING, after(MOMENT, next));
         first.stop();
-        assertEquals(WAITING, after(RestartSlotRequest.MEMBER_TIMEOUT, next));
         assertEquals(WAITING, third.request(Purpose.STOP).attempt(), "a stop waits for a restart too");
+        assertEquals(WAITING, after(RestartSlotRequest.MEMBER_TIMEOUT, next));
 
         storeComplete = !storeIsLast;
         sessionsReplicated = storeIsLast;
@@ -141,6 +144,86 @@ final class RestartSlotTest {
         assertRefused("node2 has lost a service", TIMEOUT, third.restart());
         second.restartWith(Purpose.RESTART, WORKING);
         assertEquals(TAKEN, third.restart().attempt());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"UNCONDITIONAL_RESTART", "REBOOT", "STOP"})
+    void aLostServiceRaisesAnAlarmAndDelaysNoStopThatCannotBeCanceled(Purpose purpose) throws Exception {
+        first.restartWith(Purpose.RESTART, BROKEN);
+        assertEquals("", second.alarms(), "the service may still start");
+        assertEquals(
+                purpose == Purpose.STOP ? TAKEN : WAITING,
+                second.request(purpose).attempt());
+
+        timers.advance(RestartVerifier.GRACE_PERIOD);
+        assertEquals(
+                "restarts are blocked: node1 has lost a service in its restart (relay: no address)", third.alarms());
+        assertEquals(TAKEN, second.request(purpose).attempt());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "RESTART, STOP, 30",
+        "REBOOT, STOP, 30",
+        "RESTART, UNCONDITIONAL_RESTART, 90",
+        "UNCONDITIONAL_RESTART, REBOOT, 90",
+        "REBOOT, REBOOT, 300"
+    })
+    void aStopThatCannotBeCanceledWaitsForADeadHolderOnlyAsLongAsItsRestartCanTake(
+            Purpose ofHolder, Purpose purpose, int seconds) throws Exception {
+        first.request(ofHolder).attempt();
+        first.stop();
+        timers.advance(Duration.ofSeconds(seconds).minus(MOMENT));
+        assertEquals("", third.alarms());
+
+        RestartSlotRequest next = second.request(purpose);
+        assertEquals(WAITING, next.attempt());
+        assertEquals(TAKEN, after(MOMENT.multipliedBy(2), next));
+        assertEquals(WAITING, third.request(purpose).attempt(), "the others still take turns");
+        assertEquals("restarts are blocked: node1 has not returned from its restart", third.alarms());
+    }
+
+    @Test
+    void everyStepOfARestartProlongsTheWait() throws Exception {
+        Duration brief = RestartMonitor.SHORT_STALL_TIMEOUT.minus(MOMENT);
+        first.restart().attempt();
+        RestartSlotRequest next = second.request(Purpose.STOP);
+        assertEquals(WAITING, after(brief, next));
+        new DrainingNodes(tables).add(first.id, timers.now());
+        assertEquals(WAITING, after(RestartMonitor.STALL_TIMEOUT.minus(MOMENT), next));
+        first.stop();
+        assertEquals(WAITING, after(brief, next));
+        storeComplete = false;
+        first.start();
+        assertEquals(WAITING, after(brief, next));
+        assertEquals("", third.alarms());
+    }
+
+    @Test
+    void anIdleHolderRaisesAnAlarmUntilTheSlotExpires() throws Exception {
+        first.restart().attempt();
+        assertEquals(WAITING, after(RestartMonitor.STALL_TIMEOUT.plus(MOMENT), second.restart()));
+        assertTrue(second.alarms().endsWith("node1 holds the restart slot, but its restart makes no progress"));
+        timers.advance(RestartSlot.MAX_HOLD_TIME);
+        assertEquals("", second.alarms());
+    }
+
+    @Test
+    void aHolderOfThePreviousReleaseMayBeRebooting() throws Exception {
+        level = Cluster.LEVEL_FENCED_DELIVERY;
+        first.restart().attempt();
+        first.stop();
+        assertEquals(WAITING, after(RestartSlot.MAX_HOLD_TIME.minus(MOMENT), second.request(Purpose.REBOOT)));
+    }
+
+    @Test
+    void aRestartWithoutATimeLimitSoonRefusesToFollowABrokenOne() throws Exception {
+        first.restartWith(Purpose.RESTART, BROKEN);
+        assertRefused(
+                "node1 has lost a service",
+                RestartSlotRequest.MEMBER_TIMEOUT,
+                new RestartSlotRequest(
+                        second.slot, second.cluster, timers, Purpose.RESTART, Set::of, null, line -> true));
     }
 
     @Test
@@ -260,6 +343,7 @@ final class RestartSlotTest {
                         members.stream().map(Member::peer).toList());
             default -> throw new UnsupportedOperationException(method.getName());
         });
+        RestartMonitor monitor;
         RestartSlot slot;
         RestartVerifier verifier;
         List<ServiceState> services = WORKING;
@@ -272,7 +356,8 @@ final class RestartSlotTest {
 
         void start() {
             up = true;
-            slot = new RestartSlot(cluster, timers, () -> storeComplete);
+            monitor = new RestartMonitor(cluster, timers);
+            slot = new RestartSlot(cluster, timers, monitor, () -> storeComplete);
             slot.watch();
             verifier = new RestartVerifier(cluster, timers, slot, () -> services, Runnable::run);
             verifier.start();
@@ -292,6 +377,10 @@ final class RestartSlotTest {
             services = afterwards;
             start();
             timers.advance(MOMENT);
+        }
+
+        String alarms() {
+            return monitor.now().stream().map(Alarm::description).collect(Collectors.joining("; "));
         }
 
         RestartSlotRequest restart() {

@@ -121,6 +121,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.PEER_DOUBLE,
                     Alarm.PEER_CLONED,
                     Alarm.LINK_BROKEN,
+                    Alarm.RESTART_BLOCKED,
                     Alarm.HISTORY_FORKED,
                     Alarm.CLUSTER_CERTIFICATE_NOT_RENEWED,
                     Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
