@@ -57,6 +57,20 @@ final class StopCommandTest {
         assertEquals(expected, run(mode, "self", exit));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            7 trestle.service stop waiting 8 reboot.target   start waiting | self | restart-slot take --reboot
+            7 trestle.service stop waiting 8 poweroff.target start waiting | self | restart-slot take --stop
+            7 trestle.service stop waiting 8 reboot.target   start waiting | 0    | ''
+            7 trestle-shutdown.service stop running                        | self | ''
+            """)
+    void aMachineWaitsForTheTurnOfANodeThatWillStop(String jobs, String process, String expected) throws Exception {
+        stub("systemctl", "if [ $1 = show ]; then echo " + process + "; else echo '" + jobs + "'; fi");
+        stubNode("member", true);
+
+        assertEquals(expected, run("machine", "", 0));
+    }
+
     @Test
     void doesNothingForANodeThatHasDied() throws Exception {
         stubNode("member", true);

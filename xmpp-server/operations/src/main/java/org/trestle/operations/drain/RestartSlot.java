@@ -23,6 +23,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.lease.ConnectorLeases;
 
 /**
  * The replicated row that lets one member restart at a time. A member takes it before it stops, and its next process
@@ -32,6 +33,9 @@ import org.trestle.cluster.api.Tables;
 final class RestartSlot {
     /** After this time any member releases the slot, so that an abandoned restart does not block the others. */
     static final Duration MAX_HOLD_TIME = Duration.ofMinutes(5);
+
+    /** This is shorter than {@link RestartMonitor#STALL_TIMEOUT}, so that the next reboot keeps waiting. */
+    static final Duration BRIDGE_RETURN_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Logger log = LoggerFactory.getLogger(RestartSlot.class);
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
@@ -188,12 +192,25 @@ final class RestartSlot {
         if (!holder.returns() && !member.up()) {
             return "it has stopped";
         }
-        if (isSelf(holder) && !holder.process().equals(process) && recovered.getAsBoolean() && haveAllStandbys()) {
+        if (isSelf(holder)
+                && !holder.process().equals(process)
+                && recovered.getAsBoolean()
+                && haveAllStandbys()
+                && !(holder.reboots() && awaitsBridgeInstance())) {
             return "it serves again, and the replicas are complete";
         }
         return timers.nanos() - seenAtNanos >= MAX_HOLD_TIME.toNanos()
                 ? "its restart has not finished within " + MAX_HOLD_TIME.toMinutes() + " minutes"
                 : null;
+    }
+
+    /** A rebooted machine starts its bridges after its node, and the next machine may have their only other instances. */
+    private boolean awaitsBridgeInstance() {
+        return timers.nanos() - seenAtNanos < BRIDGE_RETURN_TIMEOUT.toNanos()
+                && new ConnectorLeases(cluster, timers)
+                        .all().values().stream()
+                                .anyMatch(lease -> lease.pairing().standbySeen() != null
+                                        && lease.standbyInstances().isEmpty());
     }
 
     /** Returns whether every node that can have a standby has replicated its sessions to one. */

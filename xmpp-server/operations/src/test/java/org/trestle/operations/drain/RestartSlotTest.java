@@ -30,8 +30,11 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.operations.drain.RestartSlotRequest.Purpose;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 final class RestartSlotTest {
@@ -224,6 +227,30 @@ final class RestartSlotTest {
                 RestartSlotRequest.MEMBER_TIMEOUT,
                 new RestartSlotRequest(
                         second.slot, second.cluster, timers, Purpose.RESTART, Set::of, null, line -> true));
+    }
+
+    @Test
+    void onlyARebootHoldsTheSlotWhileABridgeLacksItsStandby() throws Exception {
+        Lease.Holder active = new Lease.Holder(
+                new Lease.Instance("media3", "10.0.0.13"),
+                "link",
+                "session",
+                timers.now(),
+                0,
+                false,
+                ProgramState.WORKING);
+        new ConnectorLeases(first.cluster, timers)
+                .update(
+                        "cb1.example.com",
+                        lease -> lease.withHolder(active)
+                                .withPairing(lease.pairing().withStandbySeen(timers.now())));
+        first.restartWith(Purpose.RESTART, WORKING);
+        second.restartWith(Purpose.REBOOT, WORKING);
+
+        RestartSlotRequest next = third.request(Purpose.REBOOT);
+        assertEquals(WAITING, after(RestartSlot.BRIDGE_RETURN_TIMEOUT.dividedBy(2), next));
+        timers.advance(RestartSlot.BRIDGE_RETURN_TIMEOUT.dividedBy(2));
+        assertNull(third.slot.holder());
     }
 
     @Test
