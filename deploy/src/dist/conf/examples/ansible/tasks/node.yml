@@ -61,6 +61,6 @@
   changed_when: false
 
 - name: Restart the node in its turn
-  ansible.builtin.shell: sh /usr/lib/trestle/lib/before-stop turn && systemctl restart trestle
+  ansible.builtin.command: trestle node restart
   register: restart
   when: not ansible_check_mode and (newer.stdout != "" or "incompleteHere" in works.stdout)

@@ -105,6 +105,7 @@ final class DialoguesTest {
         List<String> missing = commands.commands().stream()
                 .map(ConsoleCommand::words)
                 .filter(words -> !words.equals("probe outside")) // It runs without a node; see ProbeMainTest.
+                .filter(words -> !words.equals("node restart")) // It runs outside the node; see NodeRestartTest.
                 .flatMap(words -> Stream.of(words, words + " --json"))
                 .filter(words -> !answered.contains(words))
                 .toList();

@@ -25,7 +25,7 @@ final class SettingsCoverageTest {
     private static final String ACTIONS = """
             backup restore, backup rollback, backup schedule run, backup snapshot, bridge init, call end, call history erase, call history export,
             call lock, call unlock, call webhook test, connector init, dns flush, edge drain, edge undrain, node drain, node undrain,
-            node restart-slot release, node restart-slot take, pki acme renew,
+            node restart, node restart-slot release, node restart-slot take, pki acme renew,
             probe report, probe ticket, settings apply, settings diff, site drain, site undrain, space show, support bundle, turn credentials issue,
             turn credentials retire, turn credentials revoke, turn drain, turn restart, xmpp alarms test, xmpp clock confirm, xmpp clock repair,
             xmpp callbridge retire-standby, xmpp callbridge switch, xmpp component convert, xmpp drain, xmpp export, xmpp ldap test, xmpp oidc sync, xmpp oidc test, xmpp restart, xmpp room send,

@@ -77,6 +77,7 @@ final class LauncherArgumentsTest {
         assertEquals("BackupMain|check|a.bak|--node|x", runs("--node", "x", "backup", "check", "a.bak"));
         assertEquals("ConfigMain|check|--config|x", runs("--config", "x", "config", "check"));
         assertEquals("TurnMain|--config|x", runs("--config", "x", "turn"));
+        assertEquals("RestartMain|restart|--node|x", runs("--node", "x", "node", "restart"));
     }
 
     /** Uses the real Java, which would choose the serial collector on one processor, and refuses contradictory options. */
@@ -152,6 +153,7 @@ final class LauncherArgumentsTest {
         assertEquals("ConfigMain|check|--config|x", runs("--config", "x", "config", "check"));
         assertEquals("BackupMain|check|a.bak", runs("backup", "check", "a.bak"));
         assertEquals("Main|--node|x", runs("run", "--node", "x"));
+        assertEquals("RestartMain|restart", runs("node", "restart"));
         assertEquals("ConsoleClient|trestle|version", runs("version"));
         assertEquals("ConsoleClient|xmpp|user|del|backup", runs("user", "del", "backup"));
     }

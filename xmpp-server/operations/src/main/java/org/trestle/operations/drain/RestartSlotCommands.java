@@ -15,6 +15,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.drain.RestartSlotRequest.Outcome;
 import org.trestle.operations.drain.RestartSlotRequest.Purpose;
+import org.trestle.operations.restart.RestartCommand;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -109,6 +110,7 @@ public final class RestartSlotCommands implements Subsystem {
 
     public static List<CommandDefinition<RestartSlotCommands, ?>> definitions() {
         return List.of(
+                RestartCommand.definition(),
                 CommandDefinition.readOnly(
                         "node restart-slot status",
                         "",

@@ -95,7 +95,8 @@ final class RestartSlotRequest {
 
     /** Tries once to take the slot. Throws when a timeout has expired. */
     Outcome attempt() throws ConsoleException {
-        if (cluster.status().peers().size() <= 1) {
+        // A standalone node takes the slot for a planned restart, because that has its services verified.
+        if (cluster.status().peers().size() <= 1 && !(purpose.canBeRefused() && cluster.serving())) {
             return Outcome.NOT_NEEDED;
         }
         if (!cluster.serving()) {

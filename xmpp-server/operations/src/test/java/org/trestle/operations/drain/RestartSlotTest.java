@@ -310,7 +310,11 @@ final class RestartSlotTest {
         assertEquals(TAKEN, after(MOMENT, second.restart()));
 
         members.remove(second);
-        assertEquals(NOT_NEEDED, first.restart().attempt());
+        assertEquals(NOT_NEEDED, first.request(Purpose.REBOOT).attempt());
+        timers.advance(MOMENT);
+        first.restartWith(Purpose.RESTART, BROKEN);
+        timers.advance(RestartVerifier.GRACE_PERIOD);
+        assertTrue(first.alarms().contains("node1 has lost a service"), "a standalone node is verified too");
     }
 
     @Test

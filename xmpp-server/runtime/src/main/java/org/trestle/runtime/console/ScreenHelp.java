@@ -29,7 +29,7 @@ final class ScreenHelp {
               xmpp cluster status                  shows the members and the leader
               xmpp callbridge status               shows where the bridges are connected
               xmpp doctor                          finds problems, and says what to do
-              trestle node drain --wait            empties this node before a restart
+              trestle node restart                 checks, drains and restarts this node
             """;
 
     private final boolean inShell;

@@ -60,8 +60,8 @@ public final class CommandLineClient {
             Every program takes --version and help; the commands are:
             """;
 
-    private final OutputStream out = new FileOutputStream(FileDescriptor.out);
-    private final OutputStream err = new FileOutputStream(FileDescriptor.err);
+    private final OutputStream out;
+    private final OutputStream err;
     private final String program;
     private @Nullable OperatorFileWriter writing;
     private boolean json;
@@ -72,7 +72,13 @@ public final class CommandLineClient {
     }
 
     private CommandLineClient(String program) {
+        this(program, new FileOutputStream(FileDescriptor.out), new FileOutputStream(FileDescriptor.err));
+    }
+
+    private CommandLineClient(String program, OutputStream out, OutputStream err) {
         this.program = program;
+        this.out = out;
+        this.err = err;
     }
 
     /** The first argument is the name of the program; the others are its command line. */
@@ -89,6 +95,11 @@ public final class CommandLineClient {
     /** Runs a command as the named program would, and returns its exit status. */
     public static int type(String program, List<String> words) throws IOException {
         return new CommandLineClient(program).run(new ArrayList<>(words));
+    }
+
+    /** Like {@link #type(String, List)}, but writes to these streams. */
+    public static int type(String program, List<String> words, OutputStream out, OutputStream err) throws IOException {
+        return new CommandLineClient(program, out, err).run(new ArrayList<>(words));
     }
 
     /** Returns whether a node runs in the data directory, even if the current user may not connect to it. */

@@ -1,0 +1,180 @@
+package org.trestle.operations.restart;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.protocol.json.Json;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.RecordingTerminal;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The order of the steps, and what remains after each failure. {@code PackageIT} restarts real nodes. */
+final class NodeRestartTest implements RestartTarget {
+    private static final String HELD = "{'holder':'a'}";
+
+    private final Map<String, String> options = new HashMap<>();
+    private final List<String> steps = new ArrayList<>();
+    private String state = "FOLLOWER";
+    private String peers = "{'id':'1','name':'a','version':'1.4.0'},{'id':'2'}";
+    private String help = "[--unconditional]";
+    private String slot = "{'holder':null}";
+    private String stateAfterwards = state;
+    private String slotAfterwards = slot;
+    private int failingStep;
+    private int interruptedStep;
+    private boolean stops = true;
+    private boolean stopped;
+    private final NodeRestart restart =
+            new NodeRestart(this, new ConsoleRequest(List.of(), options, new RecordingTerminal()));
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            member         | take, drain --wait 60s, take, restart
+            of 1.3.0       | check, take, drain --wait 60s, take, restart
+            forced         | take --force --wait 600s, drain --wait 5s, take --force --wait 600s, restart
+            witness        | take, restart
+            alone          | take, restart
+            alone of 1.1.0 | check, restart
+            without quorum | take, restart
+            """)
+    void takesTheStepsThatTheNodeNeeds(String node, String expected) throws Exception {
+        help = node.endsWith("1.3.0") ? "[--force]" : node.endsWith("1.1.0") ? "" : help;
+        if (node.equals("forced")) {
+            options.putAll(Map.of("--force", "", "--wait", "10m", "--drain", "5"));
+            slot = "{'blocked':'b is broken'}";
+        } else if (node.equals("witness")) {
+            peers = peers.replace("'name'", "'witness':true,'name'");
+        } else if (node.startsWith("alone")) {
+            peers = peers.replace(",{'id':'2'}", "");
+        } else if (node.equals("without quorum")) {
+            state = stateAfterwards = "NO QUORUM";
+        }
+
+        assertTrue(restart.run().lines().get(0).startsWith("a has restarted with version 1.4.0"));
+        assertEquals(expected, String.join(", ", steps));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            1 | take
+            3 | take, drain --wait 60s, take, undrain, release
+            4 | take, drain --wait 60s, take, restart, undrain, release
+            """)
+    void aNodeThatDoesNotRestartReturnsToService(int step, String expected) {
+        failingStep = step;
+        assertFails("step " + step, expected);
+    }
+
+    @Test
+    void anIncompleteDrainDoesNotPreventTheRestart() throws Exception {
+        failingStep = 2;
+        restart.run();
+        assertTrue(stopped);
+    }
+
+    @Test
+    void anInterruptionEndsTheDrain() {
+        interruptedStep = 2;
+        assertFails("interrupted", "take, drain --wait 60s, undrain, release");
+    }
+
+    @Test
+    void aFailedRepairKeepsTheOperatorsDrainAndTheIncompleteRestart() {
+        peers = peers.replace("'name'", "'draining':true,'name'");
+        slot = "{'incompleteHere':true,'blocked':'a is broken'}";
+        stops = false;
+        assertFails("has not restarted", "take, drain --wait 60s, take, restart");
+    }
+
+    @Test
+    void aBlockedSlotIsRefusedAtOnce() {
+        slot = "{'blocked':'b is broken'}";
+        assertFails("a was not restarted, because b is broken", "");
+    }
+
+    @Test
+    void aWrongTimeChangesNothing() {
+        options.put("--drain", "soon");
+        assertFails("is not a duration", "");
+    }
+
+    @Test
+    void aLostServiceIsAFailure() {
+        slotAfterwards = "{'incompleteHere':true,'incomplete':'a has lost HTTPS'}";
+        assertFails("incomplete: a has lost HTTPS", "take, drain --wait 60s, take, restart");
+    }
+
+    @Test
+    void aLostQuorumIsAFailure() {
+        stateAfterwards = "NO QUORUM";
+        assertFails("does not serve again", "take, drain --wait 60s, take, restart");
+    }
+
+    private void assertFails(String reason, String expectedSteps) {
+        String message = assertThrows(ConsoleException.class, restart::run).getMessage();
+        assertTrue(message.contains(reason), message);
+        assertEquals(expectedSteps, String.join(", ", steps));
+    }
+
+    @Override
+    public Map<String, Object> query(String command) throws ConsoleException {
+        String json = "{}";
+        if (command.equals("xmpp cluster status")) {
+            json = "{'state':'%s','self':'1','peers':[%s]}".formatted(state, peers);
+        } else if (command.endsWith("--help")) {
+            if (help.isEmpty()) {
+                throw new ConsoleException("unknown command");
+            }
+            json = "{'text':'" + help + "'}";
+        } else if (command.endsWith("status")) {
+            json = slot;
+        } else {
+            execute(command);
+        }
+        return Json.read(json.replace('\'', '"'));
+    }
+
+    @Override
+    public void execute(String command) throws ConsoleException {
+        steps.add(command.replaceFirst("node (restart-slot )?", ""));
+        if (steps.size() == failingStep) {
+            throw new ConsoleException("step " + failingStep);
+        }
+        if (steps.size() == interruptedStep) {
+            restart.cancel();
+        }
+        slot = command.contains("take") ? HELD : slot;
+    }
+
+    @Override
+    public void checkConfiguration() throws ConsoleException {
+        execute("check");
+    }
+
+    @Override
+    public void restart() throws ConsoleException {
+        execute("restart");
+        if (stops) {
+            stopped = true;
+            state = stateAfterwards;
+            slot = slotAfterwards;
+        }
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return stopped;
+    }
+
+    @Override
+    public void pause(Duration time) {}
+}
