@@ -42,7 +42,7 @@ export async function copy(text) {
 }
 
 /** The first words of the console commands, except `xmpp`. Only `trestle` and `xmpp` are programs in every installation. */
-const COMMAND_FAMILIES = 'api|backup|bridge|call|connector|dns|edge|node|pki|probe|settings|site|space|support|syslog|turn|user';
+const COMMAND_FAMILIES = 'api|backup|bridge|call|connector|dns|edge|node|pki|probe|settings|site|space|status|support|syslog|turn|user';
 
 /**
  * Prefixes the console commands that a message has in double quotes with `trestle`, so that they work in a shell.

@@ -79,6 +79,7 @@ import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.sessions.SessionCommands;
 import org.trestle.operations.settings.SettingsCommands;
 import org.trestle.operations.sites.SiteCommands;
+import org.trestle.operations.status.StatusCommand;
 import org.trestle.operations.store.PostgresCommands;
 import org.trestle.operations.store.StoreCommands;
 import org.trestle.operations.syslog.SyslogCapability;
@@ -289,6 +290,9 @@ public final class Capabilities {
             capability(SettingsCommands.DECLARATION, (node, core) -> SettingsCommands.install(node, declarations())),
 
             // Diagnostics. The doctor and support bundles cover what is listed above them.
+            commands(
+                    StatusCommand::definitions,
+                    (node, core) -> StatusCommand.of(node.hooks().subsystems())),
             subsystem(List::of, (node, core) -> core.monitoring.diagnosis.hostChecks()),
             subsystem(List::of, (node, core) -> core.clusterSecretCheck()),
             subsystem(List::of, (node, core) -> core.monitoring.addresses),

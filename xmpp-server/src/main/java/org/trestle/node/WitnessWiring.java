@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
@@ -40,9 +41,11 @@ import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.restart.InstalledConfigCheck;
 import org.trestle.operations.sites.WitnessAlarms;
+import org.trestle.operations.status.StatusCommand;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.network.HostNetworkMonitor;
 import org.trestle.runtime.pki.PkiDirectory;
 import org.trestle.runtime.pki.PkiException;
@@ -90,7 +93,10 @@ final class WitnessWiring {
                 StarvationMonitor.start(config.node().name(), cluster.timers(), new SimpleMeterRegistry());
         started.add("starvation monitor", starvation);
         RestartMonitor restartMonitor = new RestartMonitor(cluster, cluster.timers());
-        Doctor doctor = doctor(options, cluster, starvation, restartMonitor);
+        List<AlarmTracker.Source> alarms = alarms(options, cluster, starvation, restartMonitor);
+        Doctor doctor = Doctor.ofWitness(List.of(
+                new WitnessChecks(alarms),
+                new HostChecks(() -> HostResources.now(config.data()), () -> FlushTimeCheck.ofThisNode(cluster))));
         started.add("doctor", doctor);
         ClusterCommands membership =
                 new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, restartMonitor, null);
@@ -105,6 +111,9 @@ final class WitnessWiring {
                 List::of);
         started.add(restarts.name(), restarts);
         restarts.start();
+        List<ConsoleCommand<?>> status = CommandDefinition.bind(
+                StatusCommand.definitions(),
+                StatusCommand.ofWitness(membership, new AlarmTracker(alarms, cluster.timers())));
         CommandDispatcher commands = new CommandDispatcher(
                 Stream.concat(
                                 Stream.concat(
@@ -113,7 +122,8 @@ final class WitnessWiring {
                                                         .stream())
                                         .filter(command -> CLUSTER_COMMANDS.contains(
                                                 command.path().get(2))),
-                                Stream.concat(restarts.commands().stream(), doctor.commands().stream()))
+                                Stream.of(restarts.commands(), doctor.commands(), status)
+                                        .flatMap(List::stream))
                         .toList(),
                 OTHER_COMMAND);
         started.add("console", ConsoleServer.open(config.data(), config.console(), commands));
@@ -128,19 +138,16 @@ final class WitnessWiring {
         return commands;
     }
 
-    private static Doctor doctor(
+    private static List<AlarmTracker.Source> alarms(
             NodeOptions options, ClusterNode cluster, StarvationMonitor starvation, RestartMonitor restarts) {
-        NodeConfig config = options.node();
-        return Doctor.ofWitness(List.of(
-                new WitnessChecks(List.of(
-                        new ClusterAlarms(
-                                cluster, new MemberStartCommandCache(cluster, options.startCommand()), member -> null),
-                        new WitnessAlarms(cluster),
-                        restarts,
-                        ConfiguredSecrets.watch(options, cluster.timers()::nanos),
-                        starvation,
-                        new ClockAlarms(cluster, cluster.time(), () -> null))),
-                new HostChecks(() -> HostResources.now(config.data()), () -> FlushTimeCheck.ofThisNode(cluster))));
+        return List.of(
+                new ClusterAlarms(
+                        cluster, new MemberStartCommandCache(cluster, options.startCommand()), member -> null),
+                new WitnessAlarms(cluster),
+                restarts,
+                ConfiguredSecrets.watch(options, cluster.timers()::nanos),
+                starvation,
+                new ClockAlarms(cluster, cluster.time(), () -> null));
     }
 
     /** The other members would count on this node's copies of archives and files, which a witness does not serve. */

@@ -143,7 +143,8 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         return found;
     }
 
-    private List<BridgeStatus> status(ConsoleRequest request) throws ConsoleException {
+    /** Returns the state of the call bridge that the request names, or of all. */
+    public List<BridgeStatus> status(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(cluster, request);
         List<String> addresses = request.arguments().isEmpty() ? addresses() : addressesOf(request.argument(0));
         Set<String> silentNodes = new ConcurrentSkipListSet<>();

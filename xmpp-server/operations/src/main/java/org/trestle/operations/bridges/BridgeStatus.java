@@ -3,6 +3,7 @@ package org.trestle.operations.bridges;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -15,7 +16,7 @@ import org.trestle.xmpp.component.Disconnect;
  * @param nodes the nodes of its connections, beginning with the receiving one
  * @param failovers the latest changes of its instance or node, newest first
  */
-record BridgeStatus(
+public record BridgeStatus(
         String address,
         List<Instance> instances,
         List<String> nodes,
@@ -84,18 +85,31 @@ record BridgeStatus(
                     OutputSchema.column(OutputSchema.TEXT),
                     each -> each.failovers.stream().map(Failover::text).toList());
 
-    static final OutputFields<List<BridgeStatus>> LIST = OutputFields.blocks(
-            "bridges",
-            OutputFields.<BridgeStatus>of()
-                    .with("address", OutputSchema.TEXT, BridgeStatus::address)
-                    .with("instances", OutputSchema.list(INSTANCE), BridgeStatus::instances)
-                    .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
-                    .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
-                    .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
-                    .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
-                    .with("failovers", OutputSchema.list(FAILOVER), BridgeStatus::failovers)
-                    .withText(TEXT::text),
-            "no call bridges; add one with \"xmpp callbridge add <name>\"");
+    public static final OutputFields<BridgeStatus> FIELDS = OutputFields.<BridgeStatus>of()
+            .with("address", OutputSchema.TEXT, BridgeStatus::address)
+            .with("instances", OutputSchema.list(INSTANCE), BridgeStatus::instances)
+            .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
+            .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
+            .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
+            .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
+            .with("failovers", OutputSchema.list(FAILOVER), BridgeStatus::failovers)
+            .withText(TEXT::text);
+
+    static final OutputFields<List<BridgeStatus>> LIST =
+            OutputFields.blocks("bridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");
+
+    /** Returns whether it is connected, and no instance is known to be starting or failing. */
+    public boolean works() {
+        return !nodes.isEmpty() && instances.stream().allMatch(each -> each.role.matches("active|standby"));
+    }
+
+    /** Returns one line for an overview. */
+    public String summary() {
+        return address + ": " + (nodes.isEmpty() ? "NOT CONNECTED" : "connected to " + String.join(", ", nodes))
+                + instances.stream()
+                        .map(each -> "; " + each.role + " at " + each.host)
+                        .collect(Collectors.joining());
+    }
 
     private static Instant timeOf(Disconnect disconnect) {
         return disconnect.at().truncatedTo(ChronoUnit.SECONDS);

@@ -191,7 +191,7 @@ public final class ClusterCommands implements Subsystem {
                         ClusterCommands::trust));
     }
 
-    private ClusterReport status(ConsoleRequest request) {
+    public ClusterReport status(ConsoleRequest request) {
         Map<NodeId, BuildInfo> memberBuilds = builds.query(cluster.status());
         return new ClusterReport(
                 cluster.status(),

@@ -39,7 +39,7 @@ import org.trestle.runtime.shell.BuildInfo;
  * @param blockedRestarts the reasons why no node gets the restart slot
  * @param checked whether the command exits with an error code if this node has no quorum or is still joining
  */
-record ClusterReport(
+public record ClusterReport(
         ClusterStatus status,
         Set<NodeId> draining,
         Map<NodeId, BuildInfo> builds,
@@ -134,7 +134,7 @@ record ClusterReport(
                     OutputSchema.TEXT,
                     member -> member.build() == null ? null : member.build().commit());
 
-    static final OutputFields<ClusterReport> FIELDS = OutputFields.<ClusterReport>of()
+    public static final OutputFields<ClusterReport> FIELDS = OutputFields.<ClusterReport>of()
             .with("state", OutputSchema.TEXT, ClusterReport::state)
             .with("clustered", OutputSchema.FLAG, report -> report.status().clustered())
             .optional("clusterId", OutputSchema.TEXT, report -> report.identity(ClusterIdentity::id))
@@ -249,6 +249,24 @@ record ClusterReport(
             text.append("Notice: ").append(status.notice()).append('\n');
         }
         return text.toString();
+    }
+
+    /** Returns the lines for an overview: the quorum, and the condition and version of each member. */
+    public List<String> summary() {
+        List<String> lines = new ArrayList<>();
+        lines.add("Cluster: "
+                + (serves() && status.clustered() ? "" : state() + ", ")
+                + quorum()
+                + (serves() ? "" : "; \"xmpp cluster status\" shows what to do"));
+        for (ClusterStatus.Peer peer : status.peers()) {
+            BuildInfo build = builds.get(peer.id());
+            lines.add("  " + peer.name() + ": " + condition(peer) + location(peer)
+                    + (build == null ? "" : ", version " + build.version()));
+        }
+        if (status.notice() != null) {
+            lines.add("  Notice: " + status.notice());
+        }
+        return lines;
     }
 
     private void nodes(StringBuilder text) {

@@ -170,7 +170,7 @@ public final class OutputFields<T> implements OutputSchema<T> {
     }
 
     /** Returns the exit code of a command with this result. */
-    int exitCode(T source) {
+    public int exitCode(T source) {
         return exit.applyAsInt(source);
     }
 

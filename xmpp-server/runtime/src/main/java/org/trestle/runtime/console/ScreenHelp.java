@@ -26,7 +26,7 @@ final class ScreenHelp {
               xmpp cluster join <address> <token>  adds this node to the cluster
               xmpp callbridge add <name>           admits a call bridge with a new secret
             Keep it running:
-              xmpp cluster status                  shows the members and the leader
+              trestle status                       shows the nodes, bridges and alarms
               xmpp callbridge status               shows where the bridges are connected
               xmpp doctor                          finds problems, and says what to do
               trestle node restart                 checks, drains and restarts this node

@@ -10,6 +10,7 @@ import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.DurationText;
@@ -21,7 +22,7 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp alarms} command. */
 public final class AlarmCommands implements Subsystem {
-    private static final OutputFields<ReportedAlarm> ALARM = OutputFields.<ReportedAlarm>of()
+    public static final OutputFields<ReportedAlarm> ALARM = OutputFields.<ReportedAlarm>of()
             .with("id", OutputSchema.TEXT, seen -> seen.active().id())
             .with("type", OutputSchema.TEXT, seen -> seen.active().alarm().type())
             .with("about", OutputSchema.TEXT, seen -> seen.active().alarm().about())
@@ -87,8 +88,13 @@ public final class AlarmCommands implements Subsystem {
                 "",
                 "shows the active alarms of all nodes, with their remedies",
                 ALARMS,
-                (commands, request) -> commands.alarms.now(silent -> request.progress(
-                        String.join(", ", silent) + " did not answer: alarms raised there are not shown"))));
+                AlarmCommands::list));
+    }
+
+    /** Returns the alarms of all nodes, and warns of the nodes that did not answer. */
+    public List<ReportedAlarm> list(ConsoleRequest request) throws ConsoleException {
+        return alarms.now(silent ->
+                request.progress(String.join(", ", silent) + " did not answer: alarms raised there are not shown"));
     }
 
     @Override

@@ -1,0 +1,74 @@
+package org.trestle.operations.status;
+
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.operations.bridges.BridgeInstanceCommands;
+import org.trestle.operations.cluster.ClusterCommands;
+import org.trestle.operations.diagnostics.alarms.AlarmCommands;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.HelpTopic;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The command {@code trestle status}. */
+public final class StatusCommand {
+    private final ClusterCommands cluster;
+    private final @Nullable BridgeInstanceCommands bridges;
+    private final ConsoleCommand.Action<List<ReportedAlarm>> alarms;
+
+    private StatusCommand(
+            ClusterCommands cluster,
+            @Nullable BridgeInstanceCommands bridges,
+            ConsoleCommand.Action<List<ReportedAlarm>> alarms) {
+        this.cluster = cluster;
+        this.bridges = bridges;
+        this.alarms = alarms;
+    }
+
+    /** Returns the command of a node with these subsystems. */
+    public static StatusCommand of(List<Subsystem> subsystems) {
+        return new StatusCommand(
+                select(subsystems, ClusterCommands.class),
+                select(subsystems, BridgeInstanceCommands.class),
+                select(subsystems, AlarmCommands.class)::list);
+    }
+
+    /** Returns the command of a witness, which sees only its own alarms. */
+    public static StatusCommand ofWitness(ClusterCommands cluster, AlarmTracker alarms) {
+        return new StatusCommand(
+                cluster,
+                null,
+                request -> alarms.active().stream()
+                        .map(alarm -> new ReportedAlarm(alarm, ""))
+                        .toList());
+    }
+
+    private static <T> T select(List<Subsystem> subsystems, Class<T> type) {
+        return subsystems.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    public static List<CommandDefinition<StatusCommand, ?>> definitions() {
+        return List.of(CommandDefinition.introducing(
+                HelpTopic.of("status", "Cluster", "Shows whether the whole cluster works.", "trestle status --check"),
+                CommandDefinition.readOnly(
+                        "status",
+                        "[--check]",
+                        "shows the cluster, its call bridges and its alarms on one screen; --check: exit code 2 if this node has no quorum",
+                        StatusOverview.FIELDS,
+                        StatusCommand::overview)));
+    }
+
+    private StatusOverview overview(ConsoleRequest request) throws ConsoleException, IOException {
+        return new StatusOverview(
+                cluster.status(request), bridges == null ? null : bridges.status(request), alarms.run(request));
+    }
+}

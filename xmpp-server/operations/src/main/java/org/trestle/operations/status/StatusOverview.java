@@ -1,0 +1,59 @@
+package org.trestle.operations.status;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
+import org.trestle.base.text.TerminalEscaper;
+import org.trestle.operations.bridges.BridgeStatus;
+import org.trestle.operations.cluster.ClusterReport;
+import org.trestle.operations.diagnostics.alarms.AlarmCommands;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+
+/**
+ * The output of {@code trestle status}. The text is shortened to one screen, and the JSON is complete.
+ *
+ * @param bridges null on a witness, which knows no call bridges
+ */
+record StatusOverview(ClusterReport cluster, @Nullable List<BridgeStatus> bridges, List<ReportedAlarm> alarms) {
+    private static final int MAX_BRIDGE_LINES = 5;
+    private static final int MAX_ALARM_LINES = 4;
+
+    static final OutputFields<StatusOverview> FIELDS = OutputFields.<StatusOverview>of()
+            .with("cluster", ClusterReport.FIELDS, StatusOverview::cluster)
+            .optional("bridges", OutputSchema.list(BridgeStatus.FIELDS), StatusOverview::bridges)
+            .with("alarms", OutputSchema.list(AlarmCommands.ALARM), StatusOverview::alarms)
+            .withText(StatusOverview::text)
+            .exit(overview -> ClusterReport.FIELDS.exitCode(overview.cluster()));
+
+    private String text() {
+        List<String> lines = new ArrayList<>(cluster.summary());
+        if (bridges != null) {
+            long working = bridges.stream().filter(BridgeStatus::works).count();
+            lines.add("Bridges: " + (bridges.isEmpty() ? "none" : working + " of " + bridges.size() + " working"));
+            List<String> problemsFirst = bridges.stream()
+                    .sorted(Comparator.comparing(BridgeStatus::works))
+                    .map(BridgeStatus::summary)
+                    .toList();
+            lines.addAll(shortened(problemsFirst, MAX_BRIDGE_LINES, "xmpp callbridge status"));
+        }
+        String details = bridges == null ? "xmpp doctor" : "xmpp alarms";
+        lines.add(
+                "Alarms: " + (alarms.isEmpty() ? "none" : alarms.size() + "; \"" + details + "\" shows the remedies"));
+        lines.addAll(shortened(alarms.stream().map(ReportedAlarm::description).toList(), MAX_ALARM_LINES, details));
+        return lines.stream().map(line -> TerminalEscaper.of(line) + "\n").collect(Collectors.joining());
+    }
+
+    private static List<String> shortened(List<String> items, int max, String command) {
+        int shown = items.size() <= max ? items.size() : max - 1;
+        List<String> lines = new ArrayList<>();
+        items.subList(0, shown).forEach(item -> lines.add("  " + item));
+        if (shown < items.size()) {
+            lines.add("  and " + (items.size() - shown) + " more; see \"" + command + "\"");
+        }
+        return lines;
+    }
+}
