@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the Debian package on a temporary overlay of a minimal Debian system. All writes stay in memory, and the
@@ -185,10 +188,146 @@ final class PackageIT {
         runInside("sh", "-c", "! systemctl is-active trestle");
     }
 
+    /** The layouts of docs/how-to/install.md. Each script moves the data of a stopped node. */
+    private enum Layout {
+        VOLUME("/var/lib/trestle", false, """
+                mv /var/lib/trestle /tmp/data
+                mount --mkdir -t tmpfs volume /var/lib/trestle
+                cp -a /tmp/data/. /var/lib/trestle
+                mkdir -m 700 /var/lib/trestle/lost+found"""),
+        VOLUMES_FOR_STORE_AND_UPLOADS("/var/lib/trestle", false, """
+                cd /var/lib/trestle
+                mv store /tmp/store
+                for part in store uploads; do mount --mkdir -t tmpfs -o uid=$(id -u trestle),mode=700 volume $part; done
+                cp -a /tmp/store/. store"""),
+        LINK("/srv/trestle", true, """
+                mv /var/lib/trestle /srv/trestle
+                ln -s /srv/trestle /srv/link
+                echo 'trestle.data = /srv/link' >>/etc/trestle/trestle.conf"""),
+        OTHER_DIRECTORY("/srv/trestle", true, """
+                mv /var/lib/trestle /srv/trestle
+                echo 'trestle.data = /srv/trestle' >>/etc/trestle/trestle.conf""");
+
+        final String data;
+        final boolean isOutside;
+        final String script;
+
+        Layout(String data, boolean isOutside, String script) {
+            this.data = data;
+            this.isOutside = isOutside;
+            this.script = script;
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void isUpgradedRestartedReinstalledAndPurgedInEveryLayout(Layout layout) throws Exception {
+        Files.copy(ReleasedBuild.LAST.debian(), machine.resolve("released.deb"));
+        bootWithPackage();
+        shell("dpkg -i /released.deb && xmpp domain example.com && systemctl stop trestle");
+        shell(layout.script);
+        if (layout.isOutside) {
+            editUnit(fromManual("install.md", "(?s)\\[Unit].*?ReadWritePaths=\\S+"));
+        }
+        editUnit("[Service]\n" + fromManual("backup.md", "ReadWritePaths=[^`]+"));
+        shell("systemctl start trestle");
+
+        assertContains("SUCCESS: ", shell("dpkg -i --force-confold /trestle.deb"));
+        assertContains("example.com", shell("xmpp"));
+        assertContains("Cluster: STANDALONE", shell("trestle status"));
+        assertContains("has lost no service", shell("xmpp node restart"));
+        assertFalse(shell("trestle doctor --node " + layout.data + " || true").contains("no node is running"));
+
+        shell("dpkg -r trestle && dpkg -i /trestle.deb");
+        assertContains("example.com", shell("xmpp"));
+        shell("dpkg -P trestle");
+        assertEquals(
+                layout.isOutside ? "kept\n" : "",
+                shell("[ ! -e " + layout.data + "/cluster ] || echo kept; find /var/lib -path '*/trestle/*' -type f"));
+    }
+
+    @Test
+    void aRestartRefusesOrReportsWhatWouldHarmTheNode() throws Exception {
+        Files.copy(ReleasedBuild.LAST.debian(), machine.resolve("released.deb"));
+        bootWithPackage();
+        shell("dpkg -i /released.deb && xmpp domain example.com && cp /etc/trestle/trestle.conf /good.conf");
+        String process = shell("systemctl show --property=MainPID trestle");
+
+        shell("echo 'trestle.log.levl = debug' >>/etc/trestle/trestle.conf");
+        assertContains("no option trestle.log.levl", shell("dpkg -i --force-confold /trestle.deb"));
+        shell("cp /good.conf /etc/trestle/trestle.conf");
+        editUnit("[Service]\nReadWritePaths=/mnt/backups");
+        assertContains("/mnt/backups names a missing path", shell("! trestle node restart"));
+        shell("rm -r /etc/systemd/system/trestle.service.d && systemctl daemon-reload");
+        assertContains("with sudo", shell("! runuser -u trestle trestle node restart"));
+        assertEquals(process, shell("systemctl show --property=MainPID trestle"));
+
+        shell("trestle node restart && install -d -o trestle /var/backups/trestle /srv/trestle");
+        shell("echo 'a long passphrase' | trestle backup schedule set /var/backups/trestle --password-file -");
+        shell("echo 'trestle.data = /srv/trestle' >>/etc/trestle/trestle.conf");
+        String remedy = "ReadWritePaths=-/srv/trestle";
+        assertContains(remedy, shell("! trestle node restart"));
+        assertContains(remedy, shell("! trestle node restart --force"));
+    }
+
+    /** A second member on the same machine holds the slot, and a sleeping service stands for a connector's program. */
+    @Test
+    void aMachineKeepsItsServicesUntilItsNodeHasTheTurn() throws Exception {
+        bootWithPackage();
+        shell("""
+                install -D -m 644 /dev/null /etc/trestle/trestle.conf
+                echo 'trestle.listen.address = 127.0.0.1' >/etc/trestle/trestle.conf
+                dpkg -i --force-confold /trestle.deb
+                echo 'trestle { data = /srv/other, node.name = other, listen.address = 127.0.0.2 }' >/other.conf
+                systemd-run -p DefaultDependencies=no -p Type=notify -p NotifyAccess=all trestle run --config /other.conf
+                xmpp domain example.com
+                $(xmpp cluster invite | grep -om 1 'xmpp cluster join [0-9][^ ]* [^ ]*') --node /srv/other
+                trestle connector init
+                printf '[Service]\\nExecStart=sleep 1d\\n[Install]\\nWantedBy=multi-user.target' >/etc/systemd/system/program.service
+                systemctl enable --now trestle-connector program
+                systemctl start multi-user.target
+                trestle node restart-slot take --node /srv/other
+                systemctl --no-block start reboot.target --job-mode=replace-irreversibly""");
+
+        awaitOutput("waiting for the restart slot: other is restarting", "journalctl", "--unit=trestle-shutdown");
+        assertEquals("active\nactive\nactive\n", shell("systemctl is-active trestle trestle-connector program"));
+        shell("trestle node restart-slot release --node /srv/other");
+    }
+
+    private void bootWithPackage() throws IOException, InterruptedException {
+        Files.copy(ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling(".")), machine.resolve("trestle.deb"));
+        assumeTrue(boot(), "systemd cannot boot in a container on this host");
+    }
+
+    private String shell(String script) throws IOException, InterruptedException {
+        return runInside("sh", "-c", "sh -ec \"$0\" || ! journalctl --lines=40 --unit='trestle*'", script);
+    }
+
+    /** Does what {@code systemctl edit trestle} does. */
+    private void editUnit(String lines) throws IOException, InterruptedException {
+        String directory = "/etc/systemd/system/trestle.service.d";
+        shell("mkdir -p " + directory + "; echo '" + lines + "' >>" + directory
+                + "/override.conf; systemctl daemon-reload");
+    }
+
+    private static String fromManual(String page, String regex) throws IOException {
+        Matcher found = Pattern.compile(regex).matcher(Files.readString(Path.of("../docs/how-to", page)));
+        assertTrue(found.find(), regex + " in " + page);
+        return found.group();
+    }
+
+    private static void assertContains(String part, String text) {
+        assertTrue(text.contains(part), text);
+    }
+
     private void awaitConnectorStatus(String pattern) {
+        awaitOutput(pattern, "systemctl", "status", "--full", "trestle-connector");
+    }
+
+    private void awaitOutput(String pattern, String... command) {
         Supplier<String> status = () -> {
             try {
-                return runInside("systemctl", "status", "--full", "trestle-connector");
+                return runInside(command);
             } catch (IOException | InterruptedException failed) {
                 throw new AssertionError(failed);
             }

@@ -105,6 +105,7 @@ final class PlaybookIT {
         assertRestartsInTurn("the upgrade", () -> onAll("dpkg -i " + debian.getFileName()));
         assertAllRun(version());
         assertRestartsInTurn("the restart", () -> onAll("systemctl restart trestle"));
+        assertRestartsInTurn("the checked restart", () -> onAll("trestle node restart"));
         assertRestartsInTurn("the playbook's new configuration", () -> example.run(debian));
         traffic.assertAllDelivered();
         traffic.close();
