@@ -23,7 +23,8 @@ public enum SecretLookalike {
     PATH("the path of a file", false),
     MARKUP("text in brackets or quotation marks", false),
     ROW("a row of a table", false),
-    HEADING("a heading above another value", false);
+    HEADING("a heading above another value", false),
+    MESSAGE("a message or a command", false);
 
     /** Only the beginning of a line is examined, which limits the cost of the patterns. */
     private static final int EXAMINED_CHARS = 1024;
@@ -45,9 +46,14 @@ public enum SecretLookalike {
     /** These are too long to occur by chance, so they count within a word too. */
     private static final Pattern LONG_KEYWORD = Pattern.compile("(?i)passw(or)?d|secret");
 
+    private static final Pattern VARIABLE = Pattern.compile("[A-Z][A-Z\\d]*(_[A-Z]{2,}\\d?){1,9}");
+
     /** Matches names such as ADMIN_PW, admin.pw and adminPw. */
-    private static final Pattern IDENTIFIER = Pattern.compile(
-            "(export )?([A-Z]+|[A-Z][A-Z\\d]*(_[A-Z]{2,}){1,9}|\\p{Lu}?\\p{Ll}{2,}([\\p{Lu}_. -]\\p{Ll}+){0,9})");
+    private static final Pattern IDENTIFIER =
+            Pattern.compile("[A-Z]+|" + VARIABLE.pattern() + "|\\p{Lu}?\\p{Ll}{2,}(\\d?[\\p{Lu}_.-]\\p{Ll}+){0,9}");
+
+    /** The words of a passphrase do not have this punctuation of sentences, commands and addresses. */
+    private static final Pattern MESSAGE_SYNTAX = Pattern.compile("[:=/\"]|^-|\\.$");
 
     private static final Pattern NO_VALUE = Pattern.compile("(?i)null|none|nil|undefined|\"\"|''|\\{}|\\[]");
     private static final Pattern DOCUMENT_START = Pattern.compile(
@@ -56,8 +62,8 @@ public enum SecretLookalike {
     private static final Pattern INVISIBLE_CHARACTER = Pattern.compile("[\\p{Cc}\\p{Cf}\\u00A0&&[^\\u200C\\u200D]]");
     private static final Pattern DOUBLE_ENCODING = Pattern.compile("Ã[\\u00A0-\\u00BFŸ]|â€|ï»¿");
     private static final Pattern MASK_OR_MESSAGE = Pattern.compile(
-            "(?i)^(([^\\p{L}\\d])\\2+|\\W*(redacted|masked|hidden|sensitive|removed|n/a|unauthorized|forbidden)\\W*)$"
-                    + "|\\b((access|permission) denied|not found|no (such|value|secret) |is not in the )"
+            "(?i)^(([^\\p{L}\\d])\\2+|\\W*(redacted|masked|hidden|sensitive|removed|n/a|true|false|unauthorized|forbidden)\\W*)$"
+                    + "|\\b((access|permission) denied|not found|no (such|value|secret) )"
                     + "|^(error |system\\.\\w+\\.|ansible managed|(this file is )?managed by |do not edit)");
     private static final Pattern LABELLED =
             Pattern.compile("(?:- )?[\"']?(?<name>[\\p{L}_][\\p{L}\\w. -]*+)[\"']?(?<separator>://|[=:])(?<value>.*)");
@@ -142,13 +148,14 @@ public enum SecretLookalike {
                         || (BRACKETED_WORD.matcher(text).find() && isText(text));
             case ROW -> isRow(text, notes);
             case HEADING -> isHeading(text, notes);
+            case MESSAGE -> text.contains(" ") && MESSAGE_SYNTAX.matcher(text).find() && isText(text);
         };
     }
 
     private static boolean isField(String text) {
         var field = LABELLED.matcher(text);
         if (!field.matches()) {
-            return false;
+            return VARIABLE.matcher(text).matches() && KEYWORD.matcher(text).find();
         }
         String name = field.group("name");
         String separator = field.group("separator");
@@ -156,7 +163,7 @@ public enum SecretLookalike {
         if (separator.equals("://") || LONG_KEYWORD.matcher(name).find()) {
             return true;
         }
-        if (name.endsWith(" ") || value.startsWith(" ")) {
+        if (name.contains(" ") || value.startsWith(" ")) {
             return consistsOfWords(name, 3) || KEYWORD.matcher(name).find();
         }
         if (!IDENTIFIER.matcher(name).matches()) {
