@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.trestle.testing.SkipPolicy;
 
 /**
- * The earlier releases, which tests build from their commits. A build takes up to a minute and is cached in {@code
- * target}; concurrent tests wait for the first one to finish it.
+ * The earlier releases, which tests build from their commits. All checkouts of a user share the distributions and
+ * packages in {@code ~/.cache/trestle-released-builds}; concurrent tests wait for the first one to finish a build.
  */
 enum ReleasedBuild {
     V0_1_0("b93d099"),
@@ -75,16 +75,29 @@ enum ReleasedBuild {
 
     private Path built() throws IOException, InterruptedException {
         assumeTrue(isAvailable(), this + " is not in this checkout");
-        Path sources =
-                NodeProcess.DISTRIBUTION.resolveSibling("released-" + commit).normalize();
-        Path target = sources.resolve("deploy/target");
-        Path lock = sources.resolveSibling("released.lock");
+        Path cache = Files.createDirectories(
+                Path.of(System.getenv().getOrDefault("XDG_CACHE_HOME", System.getProperty("user.home") + "/.cache"))
+                        .resolve("trestle-released-builds"));
+        Path artifacts = cache.resolve(commit);
+        Path lock = cache.resolve(commit + ".lock");
         try (FileChannel file = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock held = file.lock()) {
-            if (held.isValid() && !Files.exists(sources.resolve("built"))) {
-                Shell.run("system-tests/src/test/sh/build-elsewhere", commit, sources.toString());
+            if (held.isValid() && !Files.exists(artifacts)) {
+                build(artifacts);
             }
         }
-        return target;
+        return artifacts;
+    }
+
+    /** The directory appears in one step, so an interrupted build leaves nothing in the cache that a test would use. */
+    private void build(Path artifacts) throws IOException, InterruptedException {
+        Path sources =
+                NodeProcess.DISTRIBUTION.resolveSibling("released-" + commit).normalize();
+        Shell.run("system-tests/src/test/sh/build-elsewhere", commit, sources.toString());
+        Path unfinished = artifacts.resolveSibling(commit + ".new");
+        Shell.run("rm", "-rf", unfinished.toString());
+        Shell.run("mv", sources.resolve("deploy/target").toString(), unfinished.toString());
+        Files.move(unfinished, artifacts);
+        Shell.run("rm", "-rf", sources.toString());
     }
 }
