@@ -38,6 +38,7 @@
     <module>deploy/fault-histories</module>
     <module>deploy/benchmarks</module>
     <module>deploy/simulation</module>
+    <module>deploy/release-check</module>
     <module>deploy</module>
     <module>deploy/system-tests</module>
   </modules>

@@ -130,7 +130,7 @@ final class BackupFaults {
         List<List<String>> before = archives(node, writers);
         backup(node, "snapshot", "night.bak");
         List<List<String>> after = archives(node, writers);
-        try (TestCluster restored = TestCluster.onLoopback().withCheapJava()) {
+        try (TestCluster restored = TestCluster.onLoopback().withCheapJavaUnlessShipped()) {
             for (NodeProcess each : restored.nodes()) {
                 each.start();
             }

@@ -37,7 +37,7 @@ final class BackupIT {
     void form() throws Exception {
         directory = Files.createTempDirectory("trestle-it-");
         Files.writeString(directory.resolve("passphrase"), "correct horse battery\n");
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = TestCluster.onLoopback().withCheapJavaUnlessShipped();
         cluster.form();
     }
 

@@ -134,7 +134,7 @@ final class ConnectorIT {
         network = closing.add(Namespaces.open());
         cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper)
                 .withDefaultTimeouts()
-                .withCheapJava());
+                .withCheapJavaUnlessShipped());
         cluster.form();
         String secret = cluster.addBridge("cb1");
         String passwords = cluster.node(1).command("xmpp", "jitsi", "enable", JITSI);

@@ -31,7 +31,7 @@ final class RollingIT {
 
     @BeforeEach
     void form() throws Exception {
-        cluster = closing.add(TestCluster.onLoopback().withDefaultTimeouts().withCheapJava());
+        cluster = closing.add(TestCluster.onLoopback().withDefaultTimeouts().withCheapJavaUnlessShipped());
         cluster.form();
         cluster.node(1).command("turn", "credentials", "caller", "secret", "trestle");
     }

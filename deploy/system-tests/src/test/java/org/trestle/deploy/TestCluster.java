@@ -68,6 +68,11 @@ final class TestCluster implements AutoCloseable {
         return this;
     }
 
+    /** Like {@link #withCheapJava}, but keeps the shipped options with {@code -Dtrestle.shipped=true}, as in the release check. */
+    TestCluster withCheapJavaUnlessShipped() {
+        return Boolean.getBoolean("trestle.shipped") ? this : withCheapJava();
+    }
+
     NodeProcess node(int number) {
         return nodes.get(number - 1);
     }
