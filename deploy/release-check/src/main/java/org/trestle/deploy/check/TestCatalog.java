@@ -32,6 +32,21 @@ final class TestCatalog {
         }
     }
 
+    /** Shares JUnit with a module, but not this program, whose own tests must be in one class loader with it. */
+    private static final class LibraryLoader extends ClassLoader {
+        LibraryLoader(ClassLoader parent) {
+            super(parent);
+        }
+
+        @Override
+        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            if (name.startsWith("org.trestle.")) {
+                throw new ClassNotFoundException(name);
+            }
+            return super.loadClass(name, resolve);
+        }
+    }
+
     private TestCatalog() {}
 
     static List<Entry> discover(SourceTree sources, MavenModule module) throws IOException {
@@ -53,7 +68,7 @@ final class TestCatalog {
         }
         Thread thread = Thread.currentThread();
         ClassLoader own = thread.getContextClassLoader();
-        try (URLClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), own)) {
+        try (URLClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), new LibraryLoader(own))) {
             thread.setContextClassLoader(loader);
             TestPlan plan = LauncherFactory.create()
                     .discover(LauncherDiscoveryRequestBuilder.request()

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +40,9 @@ final class LocalHostTest {
         host = new LocalHost(directory, new CountDownLatch(1));
         log = directory.resolve("job/job.log");
         Path stored = directory.resolve("catalog");
-        TestCatalog.write(
-                stored, TestCatalog.discover(new MavenModule(".", List.of()), List.of(SampleCases.class.getName())));
+        MavenModule module = new MavenModule(
+                ".", List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
+        TestCatalog.write(stored, TestCatalog.discover(module, List.of(SampleCases.class.getName())));
         catalog = TestCatalog.read(stored);
     }
 
