@@ -39,6 +39,8 @@ final class TestInputs {
     private static final Pattern PATH_LITERAL =
             Pattern.compile("\"(docs|[\\w./-]+\\.md|(?:\\.\\./)*\\.?\\w[\\w.-]*/[\\w./-]*|(?:\\.\\./)+\\w[\\w.-]*)\"");
 
+    private static final Pattern PATH_IN_PARTS = Pattern.compile("Path\\.of\\((\"[\\w./-]+\",\\s*)+\"[\\w./-]+\"");
+
     /** The files that a call of {@code Repository} lets a test read. */
     private enum Search {
         MAIN_CODE("javaFiles\\(\"src/main\"\\)|source\\(", path -> path.contains("/src/main/")),
@@ -169,10 +171,12 @@ final class TestInputs {
                 .replaceAll(match -> match.group().startsWith("/") ? " " : Matcher.quoteReplacement(match.group()));
         Set<String> types = typeNames(code);
         types.removeAll(declaredIn(path));
+        String withWholePaths =
+                PATH_IN_PARTS.matcher(code).replaceAll(call -> call.group().replaceAll("\",\\s*\"", "/"));
         return new Source(
                 types,
                 PATH_LITERAL
-                        .matcher(code)
+                        .matcher(withWholePaths)
                         .results()
                         .map(literal -> literal.group(1))
                         .toList(),

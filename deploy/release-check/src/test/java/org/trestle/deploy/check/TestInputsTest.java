@@ -34,7 +34,7 @@ final class TestInputsTest {
                 HIGH + "HighTest.java",
                 "/** Unlike {@link LowTest}. */\nclass HighTest extends Fixture {} // PageTest");
         files.put(HIGH + "ChildTest.java", "class ChildTest extends HighTest { String word = \"server\"; }");
-        files.put(HIGH + "PageTest.java", "class PageTest { Path page = Path.of(\"../manual/page.txt\"); }");
+        files.put(HIGH + "PageTest.java", "class PageTest { Path page = Path.of(\"..\", \"docs\", \"page.txt\"); }");
         files.put(HIGH + "SearchTest.java", "class SearchTest { var all = Repository" + ".javaFiles(\"src/main\"); }");
     }
 
@@ -47,8 +47,8 @@ final class TestInputsTest {
         "server/low/src/test/java/Part.java, ChildTest HighTest LowTest",
         "server/low/src/test/java/Policy.java, ChildTest HighTest LowTest PageTest SearchTest",
         "server/low/src/test/dialogues/a.txt, LowTest",
-        "manual/page.txt, PageTest",
-        "manual/other.txt, ''",
+        "docs/page.txt, PageTest",
+        "docs/other.txt, ''",
         "server/src/main/java/High.java, ChildTest HighTest PageTest SearchTest",
         "server/low/src/main/java/Low.java, ChildTest HighTest LowTest PageTest SearchTest",
         "unrelated/src/main/java/Other.java, SearchTest",
