@@ -55,6 +55,12 @@ public interface Cluster {
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_ORDERED_HANDOVER;
 
+    /**
+     * The feature level of the previous release, which is the oldest one that forms a cluster with this one. A node serves
+     * only at this level or a higher one.
+     */
+    int OLDEST_LEVEL = LEVEL_FENCED_DELIVERY;
+
     NodeId self();
 
     Tables tables();
@@ -87,9 +93,17 @@ public interface Cluster {
         return List.of();
     }
 
-    /** Returns the feature level that all members support. Each release that extends the cluster protocol raises it. */
+    /**
+     * Returns the highest feature level that all members have supported at the same time. Each release that extends the
+     * cluster protocol adds one. The result can be below {@link #OLDEST_LEVEL} until this node first serves.
+     */
     default int level() {
         return CURRENT_LEVEL;
+    }
+
+    /** Returns the feature level that a member has recorded for its release, or 0 if it has recorded none. */
+    default int levelOf(NodeId member) {
+        return level();
     }
 
     /** Returns a fingerprint of the local replicated state for comparison with other nodes. Scans the whole state. */

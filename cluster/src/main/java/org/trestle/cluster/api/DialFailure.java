@@ -20,6 +20,6 @@ public enum DialFailure {
     OTHER_NODE,
     /** The member has proved its identity, but does not accept this node's. */
     REJECTED,
-    /** The two releases have no protocol version in common. */
+    /** One of the two releases is too old for the other, or for the cluster's feature level. */
     INCOMPATIBLE
 }

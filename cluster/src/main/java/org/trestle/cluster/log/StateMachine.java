@@ -18,7 +18,11 @@ public interface StateMachine {
         void write(DataOutput out) throws IOException;
     }
 
-    /** Applies the command at {@code index} and returns the result for its submitter. Never throws for bad input. */
+    /**
+     * Applies the command at {@code index} and returns the result for its submitter. Bad input is rejected in that result.
+     *
+     * @throws LaterReleaseException if only a later release can apply the command, which stops this node
+     */
     byte[] apply(long index, byte[] command);
 
     /**

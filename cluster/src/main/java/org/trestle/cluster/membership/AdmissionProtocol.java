@@ -1,5 +1,7 @@
 package org.trestle.cluster.membership;
 
+import java.io.DataInputStream;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.base.address.NodeAddress;
@@ -18,7 +20,7 @@ public final class AdmissionProtocol {
      *
      * @param invitation the ID of the invitation; {@link SignedRequest} proves that the node has the invitation's token
      * @param request the certificate request (PKCS #10, PEM) for {@code id}
-     * @param force read only by members that run the first release, which require it to admit a second or fourth voter
+     * @param level the feature level of the node's release, or 0 for a release before 1.4.0, which states none
      */
     public record Request(
             String invitation,
@@ -27,7 +29,7 @@ public final class AdmissionProtocol {
             NodeAddress cluster,
             NodeAddress client,
             byte[] request,
-            boolean force) {
+            int level) {
 
         public byte[] encode() {
             return FORMAT.write(out -> {
@@ -37,7 +39,8 @@ public final class AdmissionProtocol {
                 out.writeUTF(cluster.toString());
                 out.writeUTF(client.toString());
                 VersionedEncoding.bytes(out, request);
-                out.writeBoolean(force);
+                out.writeBoolean(true); // Release 1.3.0 reads this field, and ignores its value.
+                out.writeInt(level);
             });
         }
 
@@ -51,7 +54,12 @@ public final class AdmissionProtocol {
                             NodeAddress.parse(in.readUTF(), 1),
                             NodeAddress.parse(in.readUTF(), 1),
                             VersionedEncoding.bytes(in),
-                            in.readBoolean()));
+                            readLevel(in)));
+        }
+
+        private static int readLevel(DataInputStream in) throws IOException {
+            in.readBoolean();
+            return in.available() > 0 ? in.readInt() : 0;
         }
 
         @Override

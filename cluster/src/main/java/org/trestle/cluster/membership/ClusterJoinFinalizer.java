@@ -15,6 +15,7 @@ import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.ReplicatedLogFactory;
@@ -89,7 +90,7 @@ final class ClusterJoinFinalizer {
                         RETRY_DELAY,
                         VOTER_TIMEOUT,
                         () -> host.log().join(seeds).thenCompose(joined -> votes()),
-                        failure -> !(failure instanceof MembershipException))
+                        failure -> !(failure instanceof MembershipException) && !areMembersIncompatible())
                 .handleAsync(
                         (voting, failure) -> failure == null
                                 ? CompletableFuture.<Void>completedStage(null)
@@ -107,7 +108,24 @@ final class ClusterJoinFinalizer {
                         new RetryLaterException("the cluster has not made this node a voter yet"));
     }
 
+    /** Members of earlier releases admit any node, which then finds that it can form no link with them. */
+    private boolean areMembersIncompatible() {
+        List<ClusterStatus.Peer> others = host.status().peers().stream()
+                .filter(peer -> !peer.id().equals(host.self()))
+                .toList();
+        return others.stream().anyMatch(peer -> peer.dialFailure() == DialFailure.INCOMPATIBLE)
+                && others.stream().allMatch(peer -> peer.dialFailure() != null);
+    }
+
     private CompletionStage<Void> abandon(String reason, Consumer<String> progress) {
+        if (areMembersIncompatible()) {
+            NodeId self = host.self();
+            return rollBack(progress)
+                    .thenCompose(undone -> MembershipStepRunner.refuse("joining failed: this node's release forms no "
+                            + "cluster with that of the members. This node runs stand-alone as before. Upgrade the "
+                            + "cluster, and join again. If a member lists this node, run \"xmpp cluster remove "
+                            + self + "\" there."));
+        }
         String addresses = " This node advertises " + host.cluster() + ", and the members "
                 + host.status().peers().stream()
                         .filter(peer -> !peer.id().equals(host.self()))

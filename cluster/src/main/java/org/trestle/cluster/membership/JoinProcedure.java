@@ -16,6 +16,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.Retry;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -350,7 +351,7 @@ final class JoinProcedure {
                 host.cluster(),
                 host.client(),
                 NodeKey.of(identity).request(),
-                true);
+                Cluster.CURRENT_LEVEL);
         AtomicBoolean waiting = new AtomicBoolean();
         return Retry.within(
                 host.timers(),

@@ -15,6 +15,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
@@ -55,6 +56,11 @@ public final class MembershipRequestHandler {
      * log until they can reach it.
      */
     public static final String MOVED = "member.moved";
+
+    private static final AdmissionProtocol.Response OLDER_RELEASE = AdmissionProtocol.Response.refusal(
+            AdmissionProtocol.Verdict.REFUSED,
+            "this node runs an older release than the cluster, and would not understand its data. Install the newest "
+                    + "release that \"xmpp cluster status\" shows on a member, and join again.");
 
     private final JoinLeaveNodeOperations host;
     private final MemberRemover removal;
@@ -126,6 +132,11 @@ public final class MembershipRequestHandler {
      * @param trusted the result of {@link #isTrusted}
      */
     public CompletionStage<byte[]> handleAdmission(byte[] signedRequest, byte[] binding, boolean trusted) {
+        // The leader may run the previous release, which admits a node of any release.
+        if (isOlder(AdmissionProtocol.Request.decode(
+                AdmissionProtocol.SignedRequest.decode(signedRequest).body()))) {
+            return answer(OLDER_RELEASE);
+        }
         NodeId leader = host.log().status().leader();
         if (leader == null) {
             return answer(later("the cluster currently has no leader, so it cannot admit a node"));
@@ -149,11 +160,19 @@ public final class MembershipRequestHandler {
         AdmissionProtocol.SignedRequest signedRequest =
                 AdmissionProtocol.SignedRequest.decode(forwarded.signedRequest());
         AdmissionProtocol.Request request = AdmissionProtocol.Request.decode(signedRequest.body());
+        if (isOlder(request)) {
+            return answer(OLDER_RELEASE);
+        }
         return host.tables()
                 .barrier()
                 .thenComposeAsync(read -> admit(request, signedRequest, forwarded), host.files())
                 .exceptionally(failure -> later(FailureCauses.describe(failure)))
                 .thenApply(AdmissionProtocol.Response::encode);
+    }
+
+    /** The previous release is refused even during an upgrade, because its request equals that of all earlier releases. */
+    private static boolean isOlder(AdmissionProtocol.Request request) {
+        return request.level() < Cluster.CURRENT_LEVEL;
     }
 
     private CompletionStage<AdmissionProtocol.Response> admit(

@@ -296,7 +296,12 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
 
     @Override
     public int level() {
-        return components.state().level();
+        return host.level();
+    }
+
+    @Override
+    public int levelOf(NodeId member) {
+        return components.state().levelOf(member);
     }
 
     @Override

@@ -90,6 +90,9 @@ final class LocalClusterMember {
     private volatile boolean closed;
     private List<AdmissionProtocol.Member> known = List.of();
 
+    /** The feature level in the member list file. Unlike that of the state, it is known before the log is replayed. */
+    private volatile int storedLevel;
+
     private LocalClusterMember(
             ClusterNodeDependencies components,
             RenewableIdentity identity,
@@ -98,7 +101,9 @@ final class LocalClusterMember {
             AddressBook addressBook,
             boolean joining,
             RaftSuspension raftSuspension,
-            StaleStateGuard guard) {
+            StaleStateGuard guard,
+            int storedLevel) {
+        this.storedLevel = storedLevel;
         this.guard = guard;
         this.components = components;
         this.identity = identity;
@@ -120,7 +125,7 @@ final class LocalClusterMember {
                 components.nodes(),
                 components.tables(),
                 () -> components.state().memberRowsChange(identity.node(), stateLimit, settings.placement()),
-                components.state()::level,
+                components.state(),
                 () -> record(identity.node(), components.settings()));
         swapGuard = new AddressSwapGuard(
                 announcer,
@@ -248,7 +253,9 @@ final class LocalClusterMember {
         AddressBook addressBook;
         StaleStateGuard guard;
         ReplicatedLogFactory.Start start;
+        int storedLevel;
         try {
+            storedLevel = MemberListFile.level(directories.current);
             identity = new RenewableIdentity(NodeIdentity.load(directories.current));
             addressBook = new AddressBook(
                     identity.node(), components.state(), components.tables(), MemberListFile.read(directories.current));
@@ -282,6 +289,7 @@ final class LocalClusterMember {
                             (from, body) -> CompletableFuture.failedFuture(
                                     new ClusterUnavailableException("this node is opening its log")));
                     guard.listen(transport.control());
+                    transport.requireLevel(storedLevel);
                     transport.addresses(
                             addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));
                     RaftSuspension raftSuspension = new RaftSuspension();
@@ -313,7 +321,8 @@ final class LocalClusterMember {
                                     addressBook,
                                     start == ReplicatedLogFactory.Start.JOIN,
                                     raftSuspension,
-                                    guard))
+                                    guard,
+                                    storedLevel))
                             .thenApply(member -> {
                                 member.locator.listen(requests);
                                 return member;
@@ -358,8 +367,8 @@ final class LocalClusterMember {
     }
 
     /**
-     * Updates the transport's address book and the member list file. Runs on the control event loop, where client work
-     * cannot delay it, because elections need the addresses.
+     * Updates the transport's address book and feature level, and the member list file. Runs on the control event loop,
+     * where client work cannot delay it, because elections need the addresses.
      */
     private void refreshNow() {
         refreshing.set(false);
@@ -369,22 +378,25 @@ final class LocalClusterMember {
         }
         LogStatus status = log.status();
         List<AdmissionProtocol.Member> contacts = addressBook.contacts(status);
-        if (closed || contacts.equals(known)) {
+        int level = MemberListFile.formatOf(level());
+        if (closed || (contacts.equals(known) && level == storedLevel)) {
             return;
         }
         known = contacts;
+        storedLevel = level;
+        link.transport().requireLevel(level);
         link.transport().addresses(addressBook.addresses(contacts));
         if (!contacts.isEmpty()) {
-            components.files().execute(() -> file(contacts));
+            components.files().execute(() -> file(contacts, level));
         }
     }
 
-    private void file(List<AdmissionProtocol.Member> contacts) {
+    private void file(List<AdmissionProtocol.Member> contacts, int level) {
         if (closed) {
             return; // Write nothing after closing: the directory may belong to the node's next cluster by now.
         }
         try {
-            MemberListFile.write(components.directories().current, contacts);
+            MemberListFile.write(components.directories().current, contacts, level);
         } catch (IOException failure) {
             LOG.warn("cannot write the member list file; the previous list remains in use: {}", failure.getMessage());
         }
@@ -392,6 +404,11 @@ final class LocalClusterMember {
 
     NodeId self() {
         return identity.node();
+    }
+
+    /** See {@link org.trestle.cluster.api.Cluster#level}. */
+    int level() {
+        return Math.max(storedLevel, components.state().level());
     }
 
     String caFingerprint() {

@@ -183,6 +183,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
         return now != null && now.liveness().serving();
     }
 
+    int level() {
+        LocalClusterMember now = currentMember;
+        return now == null ? components.state().level() : now.level();
+    }
+
     LeaseState leaseState() {
         LocalClusterMember now = currentMember;
         return now == null ? LeaseState.ENDED : now.liveness().leaseState();

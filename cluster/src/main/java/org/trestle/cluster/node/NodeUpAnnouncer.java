@@ -1,9 +1,10 @@
 package org.trestle.cluster.node;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,12 +14,14 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.liveness.LivenessCommands;
+import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
 
 /**
  * Commits the log entry that declares this node up, with its currently configured name and addresses. Also records how
- * much memory the node allows for the replicated state.
+ * much memory the node allows for the replicated state, and its feature level. The node does not come up below
+ * {@link Cluster#OLDEST_LEVEL}.
  */
 final class NodeUpAnnouncer implements LivenessCommands {
     private static final Logger LOG = LoggerFactory.getLogger(NodeUpAnnouncer.class);
@@ -27,7 +30,7 @@ final class NodeUpAnnouncer implements LivenessCommands {
     private final Tables tables;
     private final Supplier<@Nullable Change> memory;
     private final Supplier<MemberRecord> self;
-    private final IntSupplier level;
+    private final ClusterState state;
 
     /**
      * Whether this process has already committed an entry that declares the node up. If so, the node's sessions in the
@@ -48,9 +51,9 @@ final class NodeUpAnnouncer implements LivenessCommands {
             MemberCommandSubmitter nodes,
             Tables tables,
             Supplier<@Nullable Change> memory,
-            IntSupplier level,
+            ClusterState state,
             Supplier<MemberRecord> self) {
-        this.level = level;
+        this.state = state;
         this.nodes = nodes;
         this.tables = tables;
         this.memory = memory;
@@ -59,33 +62,62 @@ final class NodeUpAnnouncer implements LivenessCommands {
 
     @Override
     public CompletionStage<Long> announce() {
-        Change change = memory.get();
-        CompletionStage<?> recorded = change == null ? CompletableFuture.completedFuture(null) : tables.commit(change);
-        return recorded.thenCompose(done -> beginEpoch()).thenCompose(result -> {
-            if (result.done()) {
-                hasAnnounced = true;
-                rejection = "";
-                return CompletableFuture.completedFuture(result.index());
-            }
-            String reason = switch (result.verdict()) {
-                case ADDRESS_TAKEN ->
-                    "node " + result.detail() + " has the address " + self.get().cluster()
-                            + " and is up: give one of the two another address";
-                case REMOVED -> "this node was removed from the cluster";
-                default -> result.detail();
-            };
-            if (!reason.equals(rejection)) {
-                rejection = reason;
-                LOG.warn("the cluster rejected this node's announcement: {}", reason);
-            }
-            return CompletableFuture.failedFuture(new ClusterUnavailableException(reason));
+        // A node that is still replaying its log may not have seen that an earlier release has replaced its level
+        // since.
+        boolean mayBeStale = state.level() < Cluster.CURRENT_LEVEL
+                && state.levelOf(self.get().id()) == Cluster.CURRENT_LEVEL;
+        CompletionStage<Void> current = mayBeStale ? tables.barrier() : CompletableFuture.completedFuture(null);
+        CompletionStage<?> recorded = current.thenCompose(replayed -> {
+            Change change = memory.get();
+            return change == null ? CompletableFuture.completedFuture(null) : tables.commit(change);
         });
+        return recorded.thenCompose(done -> reachOldestLevel())
+                .thenCompose(done -> beginEpoch())
+                .thenCompose(result -> {
+                    if (result.done()) {
+                        hasAnnounced = true;
+                        rejection = "";
+                        return CompletableFuture.completedFuture(result.index());
+                    }
+                    String reason = switch (result.verdict()) {
+                        case ADDRESS_TAKEN ->
+                            "node " + result.detail() + " has the address "
+                                    + self.get().cluster() + " and is up: give one of the two another address";
+                        case REMOVED -> "this node was removed from the cluster";
+                        default -> result.detail();
+                    };
+                    if (!reason.equals(rejection)) {
+                        rejection = reason;
+                        LOG.warn("the cluster rejected this node's announcement: {}", reason);
+                    }
+                    return CompletableFuture.failedFuture(new ClusterUnavailableException(reason));
+                });
+    }
+
+    /**
+     * Raises the level of an older cluster, or fails while one of its older members may still run. A member that has been
+     * declared lost is not waited for. It can return only with a supported release, because the links refuse any other.
+     */
+    private CompletionStage<Void> reachOldestLevel() {
+        List<MemberRecord> outdated = state.outdatedMembers();
+        if (outdated.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        String names = outdated.stream().map(MemberRecord::name).collect(Collectors.joining(", "));
+        if (outdated.stream().noneMatch(member -> state.epochs().up(member.id()))) {
+            return tables.commit(state.oldestLevelChange(outdated)).thenCompose(outcome -> reachOldestLevel());
+        }
+        String reason = "this node serves when no member of a release before 1.3.0 runs any more. Stop " + names
+                + ", and start each with this node's release.";
+        if (!reason.equals(rejection)) {
+            rejection = reason;
+            LOG.info("{}", reason);
+        }
+        return CompletableFuture.failedFuture(new ClusterUnavailableException(reason));
     }
 
     private CompletionStage<MemberCommandSubmitter.Result> beginEpoch() {
-        return hasAnnounced && keepsSessions && level.getAsInt() >= Cluster.LEVEL_STORE_AND_QUOTAS
-                ? nodes.recovered(self.get())
-                : nodes.up(self.get());
+        return hasAnnounced && keepsSessions ? nodes.recovered(self.get()) : nodes.up(self.get());
     }
 
     /** See {@link Cluster#keepSessionsAfterFencing}. */

@@ -3,6 +3,7 @@ package org.trestle.cluster.raft;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.cluster.log.LaterReleaseException;
 
 /**
  * The payload of one log entry: consecutively numbered commands of one node. A resent batch is byte-identical, so the
@@ -40,7 +41,7 @@ record CommandBatch(long node, long session, long first, Kind kind, List<byte[]>
                     return kind;
                 }
             }
-            throw new IllegalArgumentException("a batch of unknown kind " + code);
+            throw new LaterReleaseException("a batch of kind " + code);
         }
     }
 
@@ -74,7 +75,7 @@ record CommandBatch(long node, long session, long first, Kind kind, List<byte[]>
         ByteBuffer in = ByteBuffer.wrap(bytes);
         byte version = in.get();
         if (version != VERSION) {
-            throw new IllegalArgumentException("a batch of format " + version + "; this node reads format " + VERSION);
+            throw new LaterReleaseException("a batch of format " + version);
         }
         Kind kind = Kind.of(in.get());
         long node = in.getLong();

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LaterReleaseException;
 import org.trestle.cluster.log.StateMachine;
 
 /**
@@ -84,6 +85,16 @@ final class DeduplicatingStateMachine {
     }
 
     byte[] apply(long index, byte[] entry) {
+        try {
+            return applyBatch(index, entry);
+        } catch (LaterReleaseException unknown) {
+            LOG.error("Cannot apply log entry {}; this node stops: {}", index, unknown.getMessage());
+            halt.halt("cannot apply a log entry");
+            throw unknown;
+        }
+    }
+
+    private byte[] applyBatch(long index, byte[] entry) {
         CommandBatch batch = CommandBatch.decode(entry);
         byte[] results = dedup.duplicateResults(batch);
         boolean isNew = results == null;
@@ -118,6 +129,8 @@ final class DeduplicatingStateMachine {
     private byte[] applyCommand(long index, byte[] command) {
         try {
             return CommandResultCodec.done(stateMachine.apply(index, command));
+        } catch (LaterReleaseException unknown) {
+            throw unknown;
         } catch (RuntimeException bug) {
             // Every node fails identically at this index, so the replicas stay equal. The caller receives the failure.
             LOG.error("Command {} failed in the state machine", index, bug);

@@ -36,6 +36,7 @@ import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.log.LaterReleaseException;
 import org.trestle.cluster.log.StateMachine;
 
 /**
@@ -54,7 +55,7 @@ public final class ClusterState implements StateMachine {
     private final MemberEpochState nodes = new MemberEpochState();
     private final ChangeListenerList<Runnable> settled = new ChangeListenerList<>();
     private final StoreWriteSequencer records = new StoreWriteSequencer(tables);
-    private final FeatureLevel.LowestCache lowestLevel = new FeatureLevel.LowestCache();
+    private final FeatureLevel.Cache levels = new FeatureLevel.Cache();
     private final long heap;
     private volatile long appliedIndex;
 
@@ -78,8 +79,24 @@ public final class ClusterState implements StateMachine {
                 reply = new StateMachineResult(
                         StateMachineResult.Status.REJECTED, index, "malformed command: " + malformed.getMessage());
             }
+            storeReachedLevel(index);
             appliedIndex = index;
             return reply.encode();
+        }
+    }
+
+    private void storeReachedLevel(long index) {
+        FeatureLevel.Levels now = levels();
+        Change reached = now.unstored();
+        if (reached != null) {
+            requireKnown(now.effective());
+            tables.apply(index, reached);
+        }
+    }
+
+    private static void requireKnown(int level) {
+        if (level > FeatureLevel.CURRENT) {
+            throw new LaterReleaseException("feature level " + level);
         }
     }
 
@@ -242,9 +259,33 @@ public final class ClusterState implements StateMachine {
         return budget.use();
     }
 
-    /** Returns the feature level that all members support; see {@link FeatureLevel}. Thread-safe. */
+    /** See {@link Cluster#level} and {@link FeatureLevel}. Thread-safe. */
     public int level() {
-        return lowestLevel.get(nodes.members(), tables.table(ReplicatedStateMemoryBudget.TABLE));
+        return levels().effective();
+    }
+
+    private FeatureLevel.Levels levels() {
+        return levels.get(nodes.members(), tables.table(ReplicatedStateMemoryBudget.TABLE));
+    }
+
+    /** See {@link Cluster#levelOf}. Thread-safe. */
+    public int levelOf(NodeId member) {
+        Row row = tables.table(ReplicatedStateMemoryBudget.TABLE).get(FeatureLevel.key(member));
+        return row == null ? 0 : FeatureLevel.of(row);
+    }
+
+    /** Returns the members that keep the cluster below {@link Cluster#OLDEST_LEVEL}. Thread-safe. */
+    public List<MemberRecord> outdatedMembers() {
+        return level() >= Cluster.OLDEST_LEVEL
+                ? List.of()
+                : nodes.members().stream()
+                        .filter(member -> levelOf(member.id()) < Cluster.OLDEST_LEVEL)
+                        .toList();
+    }
+
+    /** Returns a change that records {@link Cluster#OLDEST_LEVEL} for the members that have a lower level. */
+    public Change oldestLevelChange(List<MemberRecord> members) {
+        return FeatureLevel.raiseToOldest(members, tables.table(ReplicatedStateMemoryBudget.TABLE));
     }
 
     /** Returns the member's site, and whether it is a witness. */
@@ -313,6 +354,9 @@ public final class ClusterState implements StateMachine {
     @Override
     public void restore(long index, DataInput in) throws IOException {
         Snapshot snapshot = Snapshot.read(in, tables.tables(), heap);
+        requireKnown(FeatureLevel.of(snapshot.tables()
+                .getOrDefault(ReplicatedStateMemoryBudget.TABLE, SortedRows.EMPTY)
+                .get(FeatureLevel.REACHED)));
         synchronized (applying) {
             replace(index, snapshot);
         }

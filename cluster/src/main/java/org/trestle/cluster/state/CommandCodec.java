@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.log.LaterReleaseException;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /**
@@ -175,7 +176,7 @@ final class CommandCodec {
     private static Command records(DataInput in) throws IOException {
         int kind = in.readUnsignedByte();
         if (kind != WRITE && kind != WRITE_IN_EPOCH) {
-            throw new MalformedException("a command of kind " + kind + " cannot carry records");
+            throw new LaterReleaseException("records in a command of kind " + kind);
         }
         NodeId node = kind == WRITE ? null : StateEncoding.node(in);
         long epoch = kind == WRITE ? 0 : epoch(in);
@@ -216,6 +217,8 @@ final class CommandCodec {
     /**
      * Decodes a command. Rejects anything that {@link #encode} cannot have written, with a message that names the
      * problem.
+     *
+     * @throws LaterReleaseException if the version or a kind is unknown. No content of a command can cause that.
      */
     static Command decode(byte[] command) throws IOException {
         if (command.length > StateLimits.COMMAND_BYTES) {
@@ -225,7 +228,7 @@ final class CommandCodec {
         ByteBufInputStream in = new ByteBufInputStream(Unpooled.wrappedBuffer(CommandCompression.expand(command)));
         int version = in.readUnsignedByte();
         if (version != VERSION) {
-            throw new MalformedException("command version " + version + ", this node knows " + VERSION);
+            throw new LaterReleaseException("a command of version " + version);
         }
         Command decoded;
         try {
@@ -261,7 +264,7 @@ final class CommandCodec {
             case NODE_UP -> new Command.NodeUp(StateEncoding.member(in));
             case NODE_LOST -> new Command.NodeLost(StateEncoding.node(in), epoch(in));
             case NODE_GONE -> new Command.NodeGone(StateEncoding.node(in));
-            default -> throw new MalformedException("unknown command kind " + kind);
+            default -> throw new LaterReleaseException("a command of kind " + kind);
         };
     }
 

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.RowFilter;
-import org.trestle.cluster.state.StateEncoding.MalformedException;
+import org.trestle.cluster.log.LaterReleaseException;
 
 /** Encodes the preconditions of a change. Each consists of its table, its key, its kind and the fields of that kind. */
 final class PreconditionCodec {
@@ -60,7 +60,7 @@ final class PreconditionCodec {
                         case EXISTS -> new Precondition.Exists(table, key);
                         case COUNT -> new Precondition.Count(table, key, filter(in), count(in), count(in));
                         case RANGE -> new Precondition.Range(table, key, filter(in), count(in), version(in));
-                        default -> throw new MalformedException("unknown precondition kind " + kind);
+                        default -> throw new LaterReleaseException("a precondition of kind " + kind);
                     });
         }
         return conditions;
@@ -89,7 +89,7 @@ final class PreconditionCodec {
             case FIELD_PREFIX -> new RowFilter.FieldPrefix(StateEncoding.count(in, StateLimits.VALUE_BYTES), text(in));
             case TEXT_FIELD -> new RowFilter.TextField(text(in));
             case SIMILAR_KEY -> new RowFilter.SimilarKey(text(in));
-            default -> throw new MalformedException("unknown row filter " + kind);
+            default -> throw new LaterReleaseException("a row filter of kind " + kind);
         };
     }
 

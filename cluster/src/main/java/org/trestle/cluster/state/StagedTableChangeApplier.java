@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.log.LaterReleaseException;
 
 /**
  * Applies a change that is too large for one log entry. Its pieces, each an encoded change, are stored as rows of a
@@ -110,6 +111,9 @@ final class StagedTableChangeApplier {
                         : Change.of().build();
             } catch (IOException damaged) {
                 throw new UncheckedIOException(damaged);
+            } catch (LaterReleaseException unknown) {
+                // A piece is the content of rows, and an incomplete one must not stop every member.
+                throw new UncheckedIOException(new IOException("a piece is not a change", unknown));
             }
         }
     }

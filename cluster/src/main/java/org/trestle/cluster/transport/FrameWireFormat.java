@@ -2,6 +2,7 @@ package org.trestle.cluster.transport;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
+import org.trestle.cluster.api.Cluster;
 
 /**
  * The frame on the wire: u32 length of what follows, u8 kind, u8 length of the subject, the subject in ASCII, u64
@@ -16,12 +17,13 @@ final class FrameWireFormat {
     static final int MAX_HELLO_BYTES = 256;
 
     /**
-     * The newest and the oldest version of the inter-node protocol that this node supports. The connecting node sends
-     * both and gets the newest common version, so that consecutive releases can form one cluster.
+     * The newest version of the inter-node protocol that this node supports, which is its feature level. The connecting
+     * node sends it with the {@linkplain PeerVersions#oldest oldest one} that it accepts, and gets the newest common version.
      */
-    static final int VERSION = 2;
+    static final int VERSION = Cluster.CURRENT_LEVEL;
 
-    static final int OLDEST = 2;
+    /** The version of all releases from 0.2.0 to 1.3.0, which therefore does not show their feature level. */
+    static final int SHARED_VERSION = 2;
 
     /**
      * Optional fourth byte of a greeting. It marks a link for Raft and failure detection (the control plane). Releases
@@ -55,16 +57,13 @@ final class FrameWireFormat {
 
     private FrameWireFormat() {}
 
-    /** Returns the newest version that both this node and the given range support, or 0 if there is none. */
-    static int common(int newest, int oldest) {
-        int version = Math.min(newest, VERSION);
-        return version >= Math.max(oldest, OLDEST) ? version : 0;
-    }
-
-    /** Returns the operator message for a node that has no protocol version in common with this one. */
+    /** Returns the operator message for a node that this one forms no link with, by the version in its greeting. */
     static String incompatibleMessage(int version) {
-        return "it speaks version " + version + " of the protocol between nodes, and this node version " + VERSION
-                + ": these two releases form no cluster; stop all nodes, then start them all with one release";
+        return version > VERSION
+                ? "it runs a later release, which does not accept this one; install that release on this node"
+                : "its release is too old for this node or for the cluster's feature level; install this node's release"
+                        + " there. To upgrade a cluster from a release before 1.3.0, stop all nodes, then start them all"
+                        + " with one release";
     }
 
     /** Returns the size in bytes of the header of a frame with this {@code subject}. */

@@ -231,10 +231,17 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     }
 
     private void onGreeting(Peer known, int newest, int oldest, int code, FrameWriter out) {
-        int version = FrameWireFormat.common(newest, oldest);
+        ChannelHandlerContext open = channel;
+        if (open == null) {
+            return;
+        }
+        int version = Math.min(newest, FrameWireFormat.VERSION);
+        boolean isCompatible = version >= oldest
+                && context.versions.agree(open.channel(), version)
+                && context.versions.supportOf(known.node(), instance, version) != PeerVersions.Support.TOO_OLD;
         ByteBuf greeting = Unpooled.buffer();
-        greeting.writeByte(version == 0 ? FrameWireFormat.VERSION : version);
-        if (version == 0) {
+        greeting.writeByte(isCompatible ? version : FrameWireFormat.VERSION);
+        if (!isCompatible) {
             out.add(FrameKind.HELLO, "", 0, greeting);
             context.incompatible(known, newest);
             // Close the connection only after this node's greeting has been flushed, so that the other node also learns
@@ -243,8 +250,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             return;
         }
         PeerLinkType requested = PeerLinkType.of(code);
-        ChannelHandlerContext open = channel;
-        if (requested == null || open == null) {
+        if (requested == null) {
             out.add(FrameKind.HELLO, "", 0, greeting);
             malformed("an unknown link role " + code);
             return;

@@ -134,6 +134,11 @@ public final class NettyTransport implements PeerTransport {
         context.closeUntrusted();
     }
 
+    @Override
+    public void requireLevel(int level) {
+        context.versions.require(level);
+    }
+
     /** Sets the policy for joining nodes. None is admitted until this is called. */
     public void joinAdmission(JoinPolicy policy) {
         joinAdmission.policy(policy);

@@ -16,7 +16,9 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
@@ -26,12 +28,15 @@ import org.trestle.cluster.transport.PeerException.Kind;
 
 /**
  * One attempt to connect to a peer, and the resulting connection. It connects, performs the TLS handshake, verifies the
- * peer's node ID, and sends the greeting. It notifies its {@link OutboundLink} once when the connection is ready for
+ * peer's node ID, sends the greeting, and {@linkplain PeerVersions checks the peer's release}. It notifies its {@link OutboundLink} once when the connection is ready for
  * frames, and once when it has failed or closed.
  */
 final class OutboundConnection extends ChannelInboundHandlerAdapter implements FrameSink {
     /** The link is writable until this many bytes are queued, and again once the queue has drained to a quarter. */
     static final int HIGH_WATER = 1 << 20;
+
+    /** The interval at which a connection checks whether the peer's release is known. */
+    private static final Duration RELEASE_POLL_INTERVAL = Duration.ofMillis(50);
 
     private final PeerLinkDependencies context;
     private final OutboundLink link;
@@ -50,6 +55,9 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     private long lastRead;
     private long greetingSent;
     private long instance = PeerInstances.UNKNOWN;
+    /** The protocol version in the peer's greeting, or 0 before it. */
+    private int version;
+
     private boolean greeted;
     private boolean over;
 
@@ -169,7 +177,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         ByteBuf greeting = Unpooled.buffer();
         greeting.writeByte(FrameWireFormat.VERSION);
         greeting.writeByte(link.role().code());
-        greeting.writeByte(FrameWireFormat.OLDEST);
+        greeting.writeByte(context.versions.oldest());
         if (context.isControl(loop) || context.isLog(loop)) {
             greeting.writeByte(FrameWireFormat.CONTROL_LINK);
         } else if (link.role() == PeerLinkType.TELLS) {
@@ -202,26 +210,74 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         FrameWriter out = outbox;
         if (greeted) {
             link.received(kind, id, body);
+        } else if (version != 0 && out != null) {
+            onRelease(kind, body.toString(StandardCharsets.UTF_8), out);
         } else if (kind == FrameKind.HELLO && body.isReadable() && out != null) {
-            greeted(body, out);
+            onGreeting(body, out);
         } else {
             malformed("it sent no greeting");
         }
     }
 
-    private void greeted(ByteBuf answer, FrameWriter out) {
-        int version = answer.readUnsignedByte();
-        if (FrameWireFormat.common(version, version) == 0) {
-            diagnosis = DialFailure.INCOMPATIBLE;
-            context.incompatible(link.peer(), version);
-            malformed(FrameWireFormat.incompatibleMessage(version));
-            return;
-        }
-        context.markCompatible(link.peer());
-        if (!isAdmitted(answer)) {
+    private void onGreeting(ByteBuf answer, FrameWriter out) {
+        version = answer.readUnsignedByte();
+        Channel open = channel;
+        if (open == null || !context.versions.agree(open, version)) {
+            refuseRelease();
+        } else if (isAdmitted(answer)) {
+            checkRelease(out);
+        } else {
             end(Kind.UNREACHABLE, "it is connected to another process with this node's identity");
+        }
+    }
+
+    /** A link for one-way messages cannot ask for the peer's release, and waits until another link has done that. */
+    private void checkRelease(FrameWriter out) {
+        if (over) {
             return;
         }
+        PeerVersions.Support support = context.versions.supportOf(link.peer().node(), instance, version);
+        if (support == PeerVersions.Support.SUPPORTED) {
+            establish(out);
+        } else if (support == PeerVersions.Support.TOO_OLD) {
+            context.onDisplaced.accept(link.peer().node());
+            refuseRelease();
+        } else {
+            diagnosis = DialFailure.UNREACHABLE;
+            if (link.role() == PeerLinkType.REQUESTS) {
+                out.add(FrameKind.REQUEST, PeerVersions.RELEASE_SUBJECT, 0, new byte[0]);
+            } else {
+                checkReleaseLater(out);
+            }
+        }
+    }
+
+    private void checkReleaseLater(FrameWriter out) {
+        context.timers.after(RELEASE_POLL_INTERVAL, () -> loop.execute(() -> checkRelease(out)));
+    }
+
+    private void onRelease(FrameKind kind, String answer, FrameWriter out) {
+        if (link.role() != PeerLinkType.REQUESTS || (kind != FrameKind.RESPONSE && kind != FrameKind.FAILURE)) {
+            malformed("it sent a " + kind + " instead of its release");
+        } else if (kind == FrameKind.RESPONSE) {
+            context.versions.recordRelease(link.peer().node(), instance, answer);
+            checkRelease(out);
+        } else if (answer.contains(PeerException.UNKNOWN_SUBJECT)) {
+            checkReleaseLater(out);
+        } else {
+            // A peer with another history refuses everything except the requests that compare and repair the histories.
+            establish(out);
+        }
+    }
+
+    private void refuseRelease() {
+        diagnosis = DialFailure.INCOMPATIBLE;
+        context.incompatible(link.peer(), version);
+        malformed(FrameWireFormat.incompatibleMessage(version));
+    }
+
+    private void establish(FrameWriter out) {
+        context.markCompatible(link.peer());
         if (link.peer().instances().reached(instance)) {
             context.onDisplaced.accept(link.peer().node());
         }

@@ -13,8 +13,8 @@ import org.trestle.cluster.transport.PeerException.Kind;
  * exponential backoff. Confined to its event loop.
  */
 abstract class OutboundLink {
-    /** A clone dials only so that the members can report it. */
-    private static final Duration CLONE_PAUSE = Duration.ofSeconds(5);
+    /** A clone dials only so that the members can report it. A peer that has been upgraded ends the pause by dialing. */
+    private static final Duration REFUSAL_PAUSE = Duration.ofSeconds(5);
 
     private final PeerLinkDependencies context;
     private final EventLoop loop;
@@ -66,8 +66,10 @@ abstract class OutboundLink {
             return;
         }
         Timers.Timer waiting = redial;
-        if (waiting != null && context.isClone()) {
-            whenDown(new PeerException(Kind.UNREACHABLE, "this node is a clone"));
+        if (waiting != null && isRefused()) {
+            whenDown(new PeerException(
+                    Kind.UNREACHABLE,
+                    context.isClone() ? "this node is a clone" : peer + ": it runs an incompatible release"));
             return;
         }
         if (waiting != null) {
@@ -77,6 +79,10 @@ abstract class OutboundLink {
         OutboundConnection attempt = new OutboundConnection(context, this);
         dial = attempt;
         attempt.start();
+    }
+
+    private boolean isRefused() {
+        return context.isClone() || context.isIncompatible(peer);
     }
 
     /** Closes the current connection and reconnects. */
@@ -136,7 +142,7 @@ abstract class OutboundLink {
             return;
         }
         redial = context.timers.after(
-                context.isClone() ? CLONE_PAUSE : pause,
+                isRefused() ? REFUSAL_PAUSE : pause,
                 () -> loop.execute(() -> {
                     redial = null;
                     connect();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * place, and only an instance that answers at the peer's recorded address displaces it. Thread-safe.
  */
 final class PeerInstances {
-    /** The instance of a peer that runs an earlier release. It is always admitted. */
+    /** The instance of a peer whose greeting has none. */
     static final long UNKNOWN = 0;
 
     /** The connections of a process that has died may linger, but none delivers bytes for this long. */

@@ -50,6 +50,7 @@ final class PeerLinkDependencies {
     final TransportLimits limits;
     final TransportMeters meters;
     final AddressLookup lookup = new AddressLookup();
+    final PeerVersions versions = new PeerVersions();
     final Map<String, BiFunction<NodeId, byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
     final Map<String, BiConsumer<NodeId, ByteBuf>> messageHandlers = new ConcurrentHashMap<>();
     final List<Consumer<NodeId>> refusedListeners = new CopyOnWriteArrayList<>();
@@ -172,6 +173,10 @@ final class PeerLinkDependencies {
         if (incompatible.add(peer.node())) {
             LOG.warn("{}: {}", peer, FrameWireFormat.incompatibleMessage(version));
         }
+    }
+
+    boolean isIncompatible(Peer peer) {
+        return incompatible.contains(peer.node());
     }
 
     /** Notes that a member has a compatible protocol version. */

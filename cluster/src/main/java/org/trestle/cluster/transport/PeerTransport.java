@@ -90,6 +90,9 @@ public interface PeerTransport {
     /** Sets the address book. This node neither connects to nor accepts peers that are not in it. */
     void addresses(Map<NodeId, NodeAddress> addressBook);
 
+    /** Sets the feature level that the cluster has reached. The links of peers that lack it are closed and refused. */
+    default void requireLevel(int level) {}
+
     /**
      * Returns the {@link org.trestle.base.time.Timers#nanos} of the last byte from that node, or 0 if there was
      * none.

@@ -1,40 +1,106 @@
 package org.trestle.cluster.node;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.base.address.NodeAddress;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.sim.LocalNode;
+import org.trestle.cluster.state.MemberRecord;
 
 final class NodeUpAnnouncerTest {
+    private static final NodeId OTHER = new NodeId("00000000000000b2");
+
+    private final LocalNode node = new LocalNode();
+
     /** The node has no standby, so its session survives a new epoch only if the node keeps it itself. */
     @ParameterizedTest
-    @CsvSource({"5, false, false, 1", "5, true, false, 0", "5, false, true, 0", "4, false, false, 0"})
-    void onlyAProcessThatKeepsRunningKeepsItsSessionsAndOnlyFromLevelFive(
-            int level, boolean restarts, boolean stops, int kept) {
-        LocalNode node = new LocalNode();
-        NodeUpAnnouncer announcer = announcer(node, level);
-        announcer.announce().toCompletableFuture().join();
+    @CsvSource({"false, false, 1", "true, false, 0", "false, true, 0"})
+    void onlyAProcessThatKeepsRunningKeepsItsSessions(boolean restarts, boolean stops, int kept) {
+        NodeUpAnnouncer announcer = announcer();
+        announce(announcer);
         node.directory()
                 .bind("alice@x", "phone", "s1", new byte[0])
                 .toCompletableFuture()
                 .join();
 
         announcer.keepSessions(!stops);
-        (restarts ? announcer(node, level) : announcer)
-                .announce()
-                .toCompletableFuture()
-                .join();
+        announce(restarts ? announcer() : announcer);
 
         assertEquals(kept, node.directory().waiting().size());
     }
 
-    private static NodeUpAnnouncer announcer(LocalNode node, int level) {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4, Cluster.OLDEST_LEVEL - 1})
+    void aNodeOfAnOlderClusterComesUpWhenTheLastMemberIsUpgraded(int level) {
+        addMember(level);
+        NodeUpAnnouncer announcer = announcer();
+        long epoch = node.state().epochs().epoch(LocalNode.SELF);
+
+        assertThrows(CompletionException.class, () -> announce(announcer));
+        assertTrue(announcer.rejection().contains("Stop other, and start"), announcer.rejection());
+        assertEquals(epoch, node.state().epochs().epoch(LocalNode.SELF));
+
+        recordLevel(Cluster.CURRENT_LEVEL);
+        announce(announcer);
+        assertEquals("", announcer.rejection());
+        assertEquals(Cluster.CURRENT_LEVEL, node.state().level());
+    }
+
+    @Test
+    void aLostMemberOfAnOlderClusterIsNotWaitedFor() {
+        addMember(5);
+        node.nodes().lost(OTHER, node.state().epochs().epoch(OTHER));
+
+        announce(announcer());
+
+        assertEquals(Cluster.OLDEST_LEVEL, node.state().level());
+    }
+
+    @Test
+    void aMemberOfThePreviousReleaseIsNotWaitedFor() {
+        addMember(Cluster.OLDEST_LEVEL);
+        announce(announcer());
+        assertEquals(Cluster.OLDEST_LEVEL, node.state().level());
+    }
+
+    private void addMember(int level) {
+        if (level > 1) { // The first release recorded no level.
+            recordLevel(level);
+        }
+        NodeAddress address = new NodeAddress("127.0.0.2", 5290);
+        node.nodes().up(new MemberRecord(OTHER, "other", address, address));
+    }
+
+    private void recordLevel(int level) {
+        node.tables()
+                .commit(Change.of()
+                        .put(
+                                "cluster",
+                                "level/" + OTHER,
+                                Integer.toString(level).getBytes(US_ASCII))
+                        .build());
+    }
+
+    private static void announce(NodeUpAnnouncer announcer) {
+        announcer.announce().toCompletableFuture().join();
+    }
+
+    private NodeUpAnnouncer announcer() {
         return new NodeUpAnnouncer(
                 node.nodes(),
                 node.tables(),
                 () -> node.state().memberRowsChange(LocalNode.SELF, 1 << 30),
-                () -> level,
+                node.state(),
                 () -> node.state().members().get(0));
     }
 }

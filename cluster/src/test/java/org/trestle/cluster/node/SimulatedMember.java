@@ -126,11 +126,7 @@ public final class SimulatedMember implements Cluster {
         log = engine.open(start, state, raftSuspension::isOn, controlTimers);
         RaftMemberEpochView members = new RaftMemberEpochView(self(), log, state);
         announcer = new NodeUpAnnouncer(
-                new MemberCommandSubmitter(this::log),
-                tables,
-                this::memberRows,
-                state::level,
-                () -> environment.record);
+                new MemberCommandSubmitter(this::log), tables, this::memberRows, state, () -> environment.record);
         liveness = Liveness.start(
                 transport.control(),
                 log,

@@ -112,6 +112,7 @@ final class SiteTopologyTest {
     void batchesAreNotPipelinedWhileAnOlderReleaseCouldLead() {
         assertEquals(Duration.ofMillis(20), viewOf(EAST_1).distance(WEST));
         tables.commit(Change.of()
+                        .delete("cluster", "reached-level")
                         .put("cluster", "level/" + EAST_2, new byte[] {'5'})
                         .build())
                 .toCompletableFuture()

@@ -7,16 +7,22 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.log.LogException;
+import org.trestle.cluster.membership.MemberListFile;
 
 final class StandAloneTest {
     @TempDir
@@ -60,5 +66,30 @@ final class StandAloneTest {
         assertTrue(again.serving());
         assertArrayEquals(value, again.tables().get("users", "alice").value());
         assertTrue(again.status().clustered());
+    }
+
+    @Test
+    void theDataNamesItsLevelSoThatNoEarlierReleaseOpensIt() throws Exception {
+        ClusterNode node = nodes.open(nodes.settings(data, 1));
+        nodes.until(() -> storedLevel() == Cluster.CURRENT_LEVEL ? "" : "the level is not stored");
+        LoopbackCluster.await(node.close());
+        Path file = data.resolve("cluster/members");
+        String header = "trestle-members " + Cluster.CURRENT_LEVEL + "\n";
+        assertTrue(Files.readString(file).startsWith(header), "releases up to 1.3.0 read only the format 1");
+
+        int later = Cluster.CURRENT_LEVEL + 1;
+        Files.writeString(file, Files.readString(file).replace(header, "trestle-members " + later + "\n"));
+
+        String refusal = assertThrows(LogException.class, () -> nodes.open(nodes.settings(data, 1)))
+                .getMessage();
+        assertTrue(refusal.contains("has reached feature level " + later), refusal);
+    }
+
+    private int storedLevel() {
+        try {
+            return MemberListFile.level(data.resolve("cluster"));
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
     }
 }

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,12 +24,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LaterReleaseException;
 import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.RecordingMachine;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.StateMachine;
+import org.trestle.cluster.state.ClusterState;
 
 /** Tests of the guards that the engine adds to Atomix for commands, compaction, snapshots and their encoding. */
 @Tag("slow")
@@ -294,8 +297,27 @@ final class AtomixLogGuardsTest {
         byte[] bytes = new CommandBatch(1, 1, 1, CommandBatch.Kind.BARRIER, List.of(new byte[0])).encode();
         bytes[26] = 127;
         assertThrows(IllegalArgumentException.class, () -> CommandBatch.decode(bytes));
-        bytes[0] = 2;
-        assertThrows(IllegalArgumentException.class, () -> CommandBatch.decode(bytes));
+    }
+
+    @Test
+    void aCommandOrBatchOfALaterReleaseStopsTheNode() {
+        byte[] unknownCommand =
+                new CommandBatch(7, 3, 1, CommandBatch.Kind.COMMANDS, List.of(new byte[] {1, 99})).encode();
+        byte[] unknownFormat = new CommandBatch(7, 3, 1, CommandBatch.Kind.BARRIER, List.of(new byte[0])).encode();
+        byte[] unknownKind = unknownFormat.clone();
+        unknownFormat[0] = 2;
+        unknownKind[1] = 99;
+        for (byte[] entry : List.of(unknownCommand, unknownFormat, unknownKind)) {
+            List<String> halts = new ArrayList<>();
+            AppliedIndex applied = new AppliedIndex();
+            DeduplicatingStateMachine replica =
+                    new DeduplicatingStateMachine(new ClusterState(), applied, halts::add, () -> {});
+
+            assertThrows(LaterReleaseException.class, () -> replica.apply(10, entry));
+
+            assertEquals(List.of("cannot apply a log entry"), halts);
+            assertEquals(0, applied.index());
+        }
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.log.LaterReleaseException;
 import org.trestle.cluster.sim.Gen;
 import org.trestle.cluster.sim.Property;
 import org.trestle.cluster.state.StateMachineResult.Status;
@@ -89,17 +90,19 @@ final class CommandCodecTest {
     }
 
     @Test
-    void anUnknownVersionOrKindIsRejectedAndChangesNothing() {
+    void anUnknownVersionOrKindIsNotSkipped() {
+        ClusterState state = new ClusterState();
         byte[] encoded = CommandCodec.encode(new Command.NodeGone(A));
         encoded[0] = 2;
-        assertRejected(encoded);
+        assertThrows(LaterReleaseException.class, () -> state.apply(1, encoded));
         encoded[0] = 1;
         encoded[1] = 99;
-        assertRejected(encoded);
+        assertThrows(LaterReleaseException.class, () -> state.apply(1, encoded));
+        assertEquals(0, state.appliedIndex());
     }
 
     @Test
-    void arbitraryBytesNeverMakeTheStateMachineThrow() {
+    void arbitraryBytesAreAnsweredOrLeftToALaterRelease() {
         Property.forAll(1, 20_000, Gen.bytes(40), CommandCodecTest::survives);
         Property.forAll(1, 20_000, CommandCodecTest::damaged, CommandCodecTest::survives);
     }
@@ -115,8 +118,13 @@ final class CommandCodecTest {
 
     private static void survives(byte[] command) {
         ClusterState state = new ClusterState();
-        assertEquals(1, StateMachineResult.decode(state.apply(1, command)).index());
-        assertEquals(1, state.appliedIndex());
+        try {
+            assertEquals(1, StateMachineResult.decode(state.apply(1, command)).index());
+            assertEquals(1, state.appliedIndex());
+        } catch (LaterReleaseException unknown) {
+            assertEquals(new ClusterState().digest(), state.digest());
+            assertEquals(0, state.appliedIndex());
+        }
     }
 
     @Test

@@ -151,6 +151,7 @@ final class ReplicatedStateMemoryBudgetTest {
         recordLimit(A, 50 << 20);
         recordLimit(B, 50 << 20);
         machine.apply(new Command.Write(Change.of()
+                .delete(ReplicatedStateMemoryBudget.TABLE, FeatureLevel.REACHED)
                 .put(ReplicatedStateMemoryBudget.TABLE, FeatureLevel.key(B), new byte[] {'4'})
                 .build()));
 

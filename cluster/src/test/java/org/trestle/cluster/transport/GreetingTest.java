@@ -9,13 +9,20 @@ import static org.trestle.cluster.transport.Mesh.B;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.DialFailure;
 
 /** Tests protocol version negotiation. Other releases rely on the exact bytes of the greeting. */
 final class GreetingTest {
@@ -87,6 +94,64 @@ final class GreetingTest {
         }
         assertEquals(2, mesh.rejected(TransportMeters.Reason.MALFORMED));
         String words = FrameWireFormat.incompatibleMessage(1);
-        assertTrue(words.contains("version 1") && words.contains("stop all nodes"), words);
+        assertTrue(words.contains("too old") && words.contains("stop all nodes"), words);
+    }
+
+    /** Greets as the process that {@link ReleasedPeer} stands for. */
+    private SSLSocket greetAsReleased() throws Exception {
+        int shared = FrameWireFormat.SHARED_VERSION;
+        return greet(shared, REQUESTS, shared, 0, 0, 0, 0, 0, 0, 0, 0, (int) ReleasedPeer.INSTANCE, 0);
+    }
+
+    private static void assertRefused(SSLSocket socket) throws Exception {
+        try (socket) {
+            assertEquals(
+                    FrameWireFormat.VERSION, version(socket), "a version that the older node reports as incompatible");
+            assertEquals(-1, socket.getInputStream().read());
+        }
+    }
+
+    private CompletionStage<byte[]> request(ReleasedPeer peer) {
+        a.addresses(Map.of());
+        a.addresses(Map.of(B, peer.address()));
+        return a.request(B, "entries", new byte[0], Duration.ofSeconds(Mesh.SECONDS));
+    }
+
+    @Test
+    void aReleaseWhoseGreetingHasNoInstanceIsRefused() throws Exception {
+        assertRefused(greet(FrameWireFormat.SHARED_VERSION, REQUESTS, FrameWireFormat.SHARED_VERSION));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1.1.0\na3c45704", "1.2.0\nccea2428"})
+    void aReleaseBeforeThePreviousOneGetsNothingAndIsRefused(String release) throws Exception {
+        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), release, 1)) {
+            assertEquals(
+                    PeerException.Kind.UNREACHABLE, Mesh.failure(request(peer)).kind());
+
+            assertEquals(DialFailure.INCOMPATIBLE, a.dialFailure(B));
+            assertEquals(Set.of(PeerVersions.RELEASE_SUBJECT), peer.subjects);
+            assertRefused(greetAsReleased());
+        }
+    }
+
+    @Test
+    void thePreviousReleaseIsAcceptedUntilTheLevelRises() throws Exception {
+        a.requireLevel(Cluster.OLDEST_LEVEL);
+        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), "1.3.0\necafed2a", 2)) {
+            Mesh.await(request(peer));
+            try (SSLSocket inbound = greetAsReleased()) {
+                int answerBytes = FrameWireFormat.LENGTH + FrameWireFormat.FIXED + 1 + 2 * Long.BYTES;
+                byte[] answer = inbound.getInputStream().readNBytes(answerBytes);
+                assertEquals(FrameWireFormat.SHARED_VERSION, answer[FrameWireFormat.LENGTH + FrameWireFormat.FIXED]);
+
+                a.requireLevel(Cluster.CURRENT_LEVEL);
+
+                assertEquals(-1, inbound.getInputStream().read());
+            }
+            assertRefused(greetAsReleased());
+            Mesh.failure(request(peer));
+            assertEquals(DialFailure.INCOMPATIBLE, a.dialFailure(B));
+        }
     }
 }

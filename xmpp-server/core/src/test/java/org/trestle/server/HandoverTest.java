@@ -223,6 +223,7 @@ final class HandoverTest extends HandoverFixture {
         cluster.node(2)
                 .tables
                 .commit(Change.of()
+                        .delete("cluster", "reached-level")
                         .put("cluster", "level/" + cluster.node(2).id, level)
                         .build())
                 .toCompletableFuture()

@@ -134,9 +134,9 @@ public final class TestCluster implements AutoCloseable {
         return this;
     }
 
-    /** Records this feature level for every member, as if they ran the release that has it. */
+    /** Records this feature level for every member, as if they had always run the release that has it. */
     public TestCluster atLevel(int level) throws Exception {
-        Change.Builder change = Change.of();
+        Change.Builder change = Change.of().delete("cluster", "reached-level");
         nodes.forEach(node -> change.put(
                 "cluster", "level/" + node.id, Integer.toString(level).getBytes(StandardCharsets.US_ASCII)));
         await(node(0).tables.commit(change.build()));

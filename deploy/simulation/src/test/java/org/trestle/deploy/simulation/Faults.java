@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
@@ -498,21 +497,13 @@ final class Faults {
         };
         long beginMicros = world.nanos() / 1_000;
         int millis = LINK_REPAIRED_AFTER_MILLIS + world.random().nextInt(100, 1_000);
-        if (detectsPartialFailures()) {
-            world.after(LINK_REPAIRED_AFTER_MILLIS, LINK_REPAIRED_AFTER_MILLIS, () -> checkOneEndServes(one, other));
-        } else {
-            millis = durationMillis();
-        }
+        world.after(LINK_REPAIRED_AFTER_MILLIS, LINK_REPAIRED_AFTER_MILLIS, () -> checkOneEndServes(one, other));
         boolean bothWays = kind == Kind.LASTING_BROKEN_LINK || (kind == Kind.WRONG_MTU && world.chance(50));
         boolean isOutbound = world.chance(50);
         partition(isOutbound ? one : other, isOutbound ? other : one, bothWays, block, millis, () -> {
             recordOutage(Kind.BROKEN_LINK, node, beginMicros);
             end.run();
         });
-    }
-
-    private boolean detectsPartialFailures() {
-        return cluster.nodes().stream().allMatch(node -> node.member().level() >= Cluster.LEVEL_READ_CONDITIONS);
     }
 
     private void checkOneEndServes(List<SimNode> one, List<SimNode> other) {
@@ -539,9 +530,7 @@ final class Faults {
         }
         later(millis + spreadMillis, () -> recordOutage(Kind.QUORUM_LOSS, node, beginMicros), () -> {});
         Runnable check = () -> {
-            if (isTogether
-                    && detectsPartialFailures()
-                    && cluster.failures().stream().anyMatch(each -> each.micros() > beginMicros)) {
+            if (isTogether && cluster.failures().stream().anyMatch(each -> each.micros() > beginMicros)) {
                 world.fail("PauseRule: all members were paused together, and one of them was fenced");
             }
         };

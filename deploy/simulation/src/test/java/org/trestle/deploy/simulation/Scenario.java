@@ -103,18 +103,17 @@ final class Scenario {
         if (cluster.layout().hasSites()) {
             recordSites();
         }
-        boolean hasUnfencedNodes = false;
         if (world.chance(20) && !theme.hasStuckThreads()) {
-            int older = chooseOlderLevel();
-            hasUnfencedNodes = older < Cluster.LEVEL_FENCED_DELIVERY;
-            injected.add("MIXED_LEVELS_" + older);
-            cluster.nodes().forEach(node -> node.level(world.chance(50) ? older : 0));
+            injected.add("MIXED_LEVELS");
+            cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.OLDEST_LEVEL : 0));
+            // The level never falls, so the node that creates the cluster must run the previous release.
+            cluster.nodes().get(0).level(Cluster.OLDEST_LEVEL);
         }
         Workload.Bridge bridge = chooseBridge();
         injected.add("BRIDGE_" + bridge);
         Workload workload =
                 new Workload(world, history, cluster, remote, theme == Theme.NEW_LOGIN || world.chance(50), bridge);
-        chooseHabits(workload, hasUnfencedNodes);
+        chooseHabits(workload);
         if (theme == Theme.OVERLOAD || theme == Theme.NEW_LOGIN) {
             workload.sendOnlyChatMessages();
         }
@@ -130,9 +129,7 @@ final class Scenario {
         Patches.enableDefects();
         Mechanism.forgetReached();
         workload.start();
-        if (!hasUnfencedNodes) {
-            world.after(0, 300, new WriteSkewRule(cluster)::race);
-        }
+        world.after(0, 300, new WriteSkewRule(cluster)::race);
         for (int episodes = 1 + world.random().nextInt(2);
                 episodes > 0 && world.problems().isEmpty();
                 episodes--) {
@@ -187,16 +184,7 @@ final class Scenario {
                 this::leftovers);
     }
 
-    /** Returns the feature level of the nodes that have not been upgraded yet. That of the last release is the most likely. */
-    private int chooseOlderLevel() {
-        int percentile = world.random().nextInt(100);
-        if (percentile < 50) {
-            return Cluster.LEVEL_FENCED_DELIVERY;
-        }
-        return percentile < 80 ? Cluster.LEVEL_READ_CONDITIONS : Cluster.LEVEL_CONNECTORS_AND_GRANTS;
-    }
-
-    private void chooseHabits(Workload workload, boolean hasUnfencedNodes) {
+    private void chooseHabits(Workload workload) {
         if (world.chance(25)) {
             injected.add("BUSY_SENDER");
             workload.makeOneSenderBusy();
@@ -207,11 +195,8 @@ final class Scenario {
             workload.planFlood();
         }
         ResendHabit habit = world.any(List.of(ResendHabit.values()));
-        // Below feature level 9, nodes identify a stanza by its position in the stream.
-        if (habit != ResendHabit.NO_RESEND || !hasUnfencedNodes) {
-            injected.add(habit.name());
-            workload.adopt(habit);
-        }
+        injected.add(habit.name());
+        workload.adopt(habit);
     }
 
     private Workload.Bridge chooseBridge() {

@@ -90,6 +90,7 @@ final class FutureDateRepairTest extends StoreFixture {
         await(cluster.node(0)
                 .tables
                 .commit(Change.of()
+                        .delete("cluster", "reached-level")
                         .put("cluster", "level/" + cluster.node(1).id, new byte[] {'6'})
                         .build()));
         assertTrue(store(0).dateRepair().start().toCompletableFuture().isCompletedExceptionally());

@@ -46,6 +46,7 @@ final class StoreLimitsTest extends StoreFixture {
         await(cluster.node(0)
                 .tables
                 .commit(Change.of()
+                        .delete("cluster", "reached-level")
                         .put("cluster", "level/" + cluster.node(1).id, bytes("4"))
                         .build()));
         assertFalse(store(0).isAvailable());
@@ -63,6 +64,7 @@ final class StoreLimitsTest extends StoreFixture {
             await(cluster.node(0)
                     .tables
                     .commit(Change.of()
+                            .delete("cluster", "reached-level")
                             .put("cluster", "level/" + cluster.node(1).id, bytes(level))
                             .build()));
             chat("hello");
