@@ -21,6 +21,7 @@ import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
 import org.trestle.operations.diagnostics.alarms.ConfiguredLimitAlarms;
 import org.trestle.operations.diagnostics.alarms.HostAlarms;
 import org.trestle.operations.diagnostics.alarms.MemberStartCommandCache;
+import org.trestle.operations.diagnostics.alarms.MixedVersionAlarms;
 import org.trestle.operations.diagnostics.alarms.OverloadAlarms;
 import org.trestle.operations.diagnostics.alarms.ResourceBudgetAlarms;
 import org.trestle.operations.diagnostics.alarms.ServiceNotRunningAlarms;
@@ -95,6 +96,7 @@ final class NodeMonitoring {
                                 cluster,
                                 new MemberStartCommandCache(cluster, options.startCommand()),
                                 timeline::ending),
+                        new MixedVersionAlarms(cluster, timers::nanos),
                         new CertificateAlarms(List.of(
                                 services.keys::problems,
                                 services.turn::certificateProblems,

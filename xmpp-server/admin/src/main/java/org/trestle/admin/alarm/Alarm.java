@@ -36,6 +36,9 @@ public record Alarm(String type, String about, String reason, String description
     /** Members have committed different changes, after a restore of machines or two takeovers. One history must be chosen. */
     public static final String HISTORY_FORKED = "xmppClusterHistoryForked";
 
+    /** The members have run different releases for an hour, so the cluster does not use the newer one's features and fixes. */
+    public static final String VERSIONS_MIXED = "xmppClusterVersionsMixed";
+
     /** An operator has drained a node, and it does not accept connections. */
     public static final String PEER_DRAINING = "xmppClusterPeerDraining";
 

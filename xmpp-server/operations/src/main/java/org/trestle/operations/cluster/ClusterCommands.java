@@ -198,6 +198,7 @@ public final class ClusterCommands implements Subsystem {
                 new DrainingNodes(cluster.tables()).all().keySet(),
                 memberBuilds,
                 blockedRestarts.now(),
+                cluster.level(),
                 request.has(CheckResult.OPTION));
     }
 

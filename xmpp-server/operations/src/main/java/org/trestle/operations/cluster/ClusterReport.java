@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Clone;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.DialFailure;
@@ -37,6 +38,7 @@ import org.trestle.runtime.shell.BuildInfo;
  * @param draining the nodes that are draining
  * @param builds the builds of the members that have reported one
  * @param blockedRestarts the reasons why no node gets the restart slot
+ * @param level the cluster's feature level
  * @param checked whether the command exits with an error code if this node has no quorum or is still joining
  */
 public record ClusterReport(
@@ -44,6 +46,7 @@ public record ClusterReport(
         Set<NodeId> draining,
         Map<NodeId, BuildInfo> builds,
         List<Alarm> blockedRestarts,
+        int level,
         boolean checked) {
     /** Tells the operator how to recover the cluster when this is the only surviving node. */
     static final String RECOVERY_ADVICE =
@@ -151,6 +154,8 @@ public record ClusterReport(
                     OutputSchema.TEXT,
                     report -> report.status().lastLeaderChange())
             .with("commitIndex", OutputSchema.NUMBER, report -> report.status().commitIndex())
+            .with("featureLevel", OutputSchema.NUMBER, ClusterReport::knownLevel)
+            .with("supportedFeatureLevel", OutputSchema.NUMBER, report -> Cluster.CURRENT_LEVEL)
             .with("quorum", QUORUM, report -> report)
             .with("notice", OutputSchema.TEXT, report -> report.status().notice())
             .optional("mayTakeOver", OutputSchema.FLAG, report -> Site.mayTakeOver(report.status()) ? true : null)
@@ -199,6 +204,11 @@ public record ClusterReport(
                 .toList();
     }
 
+    /** A node that does not serve yet may have replayed only the beginning of its log, with a level of long ago. */
+    private @Nullable Integer knownLevel() {
+        return level >= Cluster.OLDEST_LEVEL ? level : null;
+    }
+
     private boolean serves() {
         return status.role() != NodeRole.NO_QUORUM && status.role() != NodeRole.JOINING;
     }
@@ -231,6 +241,14 @@ public record ClusterReport(
         nodes(text);
         sites(text);
         versions(text);
+        if (knownLevel() != null) {
+            text.append("Feature level: ")
+                    .append(level)
+                    .append(
+                            level < Cluster.CURRENT_LEVEL
+                                    ? "; " + Cluster.CURRENT_LEVEL + " when all nodes are upgraded\n"
+                                    : "\n");
+        }
         ReplicatedStateMemoryUsage state = status.state();
         if (state != null) {
             text.append("Replicated state: ").append(state.summary()).append('\n');
@@ -351,6 +369,7 @@ public record ClusterReport(
             }
             if (status.peers().stream()
                             .filter(peer -> peer.dialFailure() == DialFailure.REJECTED
+                                    || peer.dialFailure() == DialFailure.INCOMPATIBLE
                                     || peer.dialFailure() == DialFailure.OTHER_CLUSTER)
                             .count()
                     > status.voters() / 2) {

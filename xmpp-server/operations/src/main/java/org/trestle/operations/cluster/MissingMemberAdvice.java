@@ -109,7 +109,11 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                         "if it has moved, start it, or set its new address with \"xmpp cluster relocate\"; if it was replaced, run \"xmpp cluster remove "
                                 + member.id() + "\"");
             case INCOMPATIBLE ->
-                new MissingMemberAdvice(ERROR, "runs an incompatible release", "install the same release on all nodes");
+                new MissingMemberAdvice(
+                        ERROR,
+                        "runs an incompatible release",
+                        "install the newer of the two releases on all nodes, because the feature level never falls;"
+                                + " to upgrade from a release before 1.3.0, stop all nodes first");
         };
     }
 

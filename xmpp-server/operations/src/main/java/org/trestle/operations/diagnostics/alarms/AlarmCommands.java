@@ -129,6 +129,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.LINK_BROKEN,
                     Alarm.RESTART_BLOCKED,
                     Alarm.HISTORY_FORKED,
+                    Alarm.VERSIONS_MIXED,
                     Alarm.CLUSTER_CERTIFICATE_NOT_RENEWED,
                     Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
             case Alarm.BRIDGE_REFUSED ->
