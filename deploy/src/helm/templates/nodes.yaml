@@ -1,4 +1,9 @@
 {{- include "trestle.addDefaults" . -}}
+{{- if .Release.IsUpgrade }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- include "trestle.requireSupportedUpgrade" . }}
+{{- end }}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

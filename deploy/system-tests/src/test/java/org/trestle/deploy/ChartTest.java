@@ -165,6 +165,40 @@ final class ChartTest {
     }
 
     @Test
+    void refusesToReplaceThePodsOfAReleaseBeforeThePreviousOneWhileTheyRun() throws Exception {
+        assertUpgradeIsRefused("1.2.0", "trestle:own", 3, 3);
+        assertUpgradeIsRefused("1.3.0", "trestle:1.2.0", 3, 3);
+        assertUpgradeIsRefused("", "trestle:own", 0, 2);
+
+        renderUpgrade("1.3.0", "trestle:1.3.0", 3, 3);
+        renderUpgrade("1.2.0", "trestle:1.2.0", 0, 0);
+        renderUpgrade("1.2.0", "trestle:1.2.0", 1, 1);
+    }
+
+    private void assertUpgradeIsRefused(String chart, String image, int replicas, int pods) {
+        String refusal = assertThrows(IOException.class, () -> renderUpgrade(chart, image, replicas, pods))
+                .getMessage();
+        assertTrue(refusal.contains("kubectl scale statefulset calls --namespace conferencing --replicas=0"), refusal);
+    }
+
+    /** Helm finds an installed StatefulSet only in a real Kubernetes, so another template passes one to the check. */
+    private void renderUpgrade(String chart, String image, int replicas, int pods) throws Exception {
+        String installed = """
+                {metadata: {name: calls, namespace: conferencing, labels: {%s}}, status: {%s},
+                 spec: {replicas: %d, template: {spec: {containers: [{image: "%s"}]}}}}
+                """.formatted(
+                        chart.isEmpty() ? "" : "app.kubernetes.io/version: " + chart,
+                        pods == 0 ? "" : "replicas: " + pods,
+                        replicas,
+                        image);
+        Files.writeString(folder.resolve("chart/installed"), installed);
+        Files.writeString(
+                folder.resolve("chart/templates/installed.yaml"),
+                "{{- include \"trestle.requireSupportedUpgrade\" (.Files.Get \"installed\" | fromYaml) }}");
+        render(LEAST);
+    }
+
+    @Test
     void rejectsUnknownValues() {
         String refusal = assertThrows(IOException.class, () -> render(with("storage.klass=fast")))
                 .getMessage();

@@ -96,7 +96,7 @@ final class PlaybookIT {
 
     @Test
     void theLastReleaseIsUpgradedRestartedAndSwitchedOffOnAllMachinesAtOnce() throws Exception {
-        formLastRelease();
+        form(ReleasedBuild.LAST);
         traffic.start(machines, example, scratch.resolve("connector"));
         for (int node : ALL) {
             machines.copy(node, debian);
@@ -116,6 +116,24 @@ final class PlaybookIT {
             machines.run(node, "systemctl start trestle && xmpp cluster status --check");
         }
         machines.run(3, "xmpp user list | grep alice && trestle node restart-slot take --wait 60s");
+    }
+
+    @Test
+    @Tag("extended")
+    void anOlderClusterIsUpgradedOnlyAfterAllNodesHaveStopped() throws Exception {
+        form(ReleasedBuild.V1_2_0);
+        List<String> processes = processes();
+
+        assertContains("run the playbook again", example.runExpecting(TASK_FAILED, debian));
+        machines.copy(1, debian);
+        assertContains("Nothing was changed", machines.run(1, "! dpkg -i " + debian.getFileName()));
+        assertEquals(processes, processes());
+        assertAllRun("1.2.0");
+
+        onAll("systemctl stop trestle");
+        example.run(debian);
+        assertAllRun(version());
+        machines.run(3, "xmpp callbridge list | grep cb2");
     }
 
     @Test
@@ -257,8 +275,8 @@ final class PlaybookIT {
         assertTrue(text.contains(part), text);
     }
 
-    private void formLastRelease() throws Exception {
-        Path released = ReleasedBuild.LAST.debian();
+    private void form(ReleasedBuild release) throws Exception {
+        Path released = release.debian();
         for (int node : ALL) {
             machines.copy(node, released);
         }

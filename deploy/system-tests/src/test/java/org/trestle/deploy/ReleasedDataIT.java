@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.jid.parts.Resourcepart;
+import org.trestle.cluster.api.Cluster;
 
 /** Data directories and backups that a released version wrote open completely in this version. */
 @Timeout(400)
@@ -70,15 +71,23 @@ final class ReleasedDataIT {
     }
 
     private void open(String archive) throws Exception {
+        unpackCluster(archive);
+        start(nodes);
+    }
+
+    private void unpackCluster(String archive) throws Exception {
         unpack(archive);
         for (int i = 1; i <= 3; i++) {
             nodes.add(new NodeProcess(directory.resolve("node" + i), "node" + i, "127.0.0." + i, BASE, List.of())
                     .withCheapJava());
         }
-        for (NodeProcess node : nodes) {
+    }
+
+    private static void start(List<NodeProcess> started) throws Exception {
+        for (NodeProcess node : started) {
             node.start();
         }
-        for (NodeProcess node : nodes) {
+        for (NodeProcess node : started) {
             node.awaitConsole();
             Await.untilTrue(
                     Await.TIMEOUT,
@@ -144,6 +153,18 @@ final class ReleasedDataIT {
         }
         hasTheUserDataOfLevelFour(nodes.get(1));
         hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(2), "watcher", "watcher-password"), "f69d8dc0");
+    }
+
+    @Test
+    void anOlderClusterServesWithoutAMemberThatDoesNotReturn() throws Exception {
+        unpackCluster("data-f69d8dc0.tar.gz");
+        start(nodes.subList(0, 2));
+        assertOutputContains(nodes.get(0), "xmpp cluster status", "Feature level: " + Cluster.OLDEST_LEVEL + ";");
+        hasTheUserDataOfLevelFour(nodes.get(1));
+
+        start(nodes.subList(2, 3));
+        assertOutputContains(nodes.get(2), "xmpp cluster status", "Feature level: " + Cluster.CURRENT_LEVEL + "\n");
+        hasTheSettingsOfLevelFour(nodes.get(2));
     }
 
     @Test

@@ -2,13 +2,13 @@ package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,8 +26,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.jid.parts.Resourcepart;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.deploy.bridge.NumberedStanzaFlow;
 import org.trestle.deploy.bridge.UserTrafficGenerator;
 
@@ -41,11 +44,7 @@ final class UpgradeIT {
             Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\",\"arguments\":\\[]");
     private static final String CALL_ID = "7007";
     private static final String BRIDGE = "cb1." + TestCluster.DOMAIN;
-    private static final int BRIDGE_STANZAS_PER_SECOND = 100;
     private static final long SEND_INTERVAL_MILLIS = 100;
-
-    /** The time in which a standby takes over the sessions of a stopped node of version 0.2.0. */
-    private static final Duration TAKEOVER_TIME = Duration.ofSeconds(12);
 
     private final TestResources closing = new TestResources();
     private TestCluster cluster;
@@ -57,34 +56,7 @@ final class UpgradeIT {
 
     @Test
     void rollingUpgradeFromTheLastReleaseLosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
-        rollingUpgradeLosesNothing(ReleasedBuild.LAST);
-    }
-
-    @Test
-    @Tag("extended")
-    void rollingUpgradeFrom120LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
-        rollingUpgradeLosesNothing(ReleasedBuild.V1_2_0);
-    }
-
-    @Test
-    @Tag("extended")
-    void rollingUpgradeFrom110LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
-        rollingUpgradeLosesNothing(ReleasedBuild.V1_1_0);
-    }
-
-    @Test
-    @Tag("extended")
-    void rollingUpgradeFrom100LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
-        rollingUpgradeLosesNothing(ReleasedBuild.V1_0_0);
-    }
-
-    @Test
-    @Tag("extended")
-    void rollingUpgradeFrom030LosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
-        rollingUpgradeLosesNothing(ReleasedBuild.V0_3_0);
-    }
-
-    private void rollingUpgradeLosesNothing(ReleasedBuild release) throws Exception {
+        ReleasedBuild release = ReleasedBuild.LAST;
         Path earlier = release.distribution();
         form(earlier);
         BridgeProcess bridge =
@@ -203,6 +175,7 @@ final class UpgradeIT {
 
         restart(cluster.nodes(), NodeProcess.DISTRIBUTION, traffic);
         awaitVersions(cluster.node(3), ReleasedBuild.LAST);
+        assertLevelIsCurrent();
         StoreFaults.verifyCopies(cluster, 2);
         traffic.assertNothingLost("a downgrade");
         assertNothingLost(resumable, resumable.exchanges());
@@ -220,36 +193,45 @@ final class UpgradeIT {
         }
     }
 
-    /** Version 0.2.0 ends resumable sessions in a drain, and can drop room messages and stanzas of call bridges when it stops without one. */
     @Test
-    @Tag("extended")
-    void rollingUpgradeFrom020KeepsSessionsAndDirectMessages() throws Exception {
-        form(ReleasedBuild.V0_2_0.distribution());
-        createRoom();
-        Set<String> commands = readOnlyCommands(cluster.node(1));
-        RestartTraffic traffic = closing.add(new RestartTraffic(cluster));
-        UserTrafficGenerator resumable = resumableUsers(List.of());
+    void theLastReleaseNeitherJoinsNorReturnsToAnUpgradedCluster() throws Exception {
+        Path earlier = ReleasedBuild.LAST.distribution();
+        form(NodeProcess.DISTRIBUTION);
+        NodeProcess member = cluster.node(3);
+        member.stop();
+        NodeProcess oldImage = new NodeProcess(
+                member.directory().resolveSibling("old"), "old", member.address(), member.clientPort(), List.of());
+        closing.add(oldImage::kill);
 
-        for (NodeProcess node : cluster.nodes()) {
-            node.stop();
-            startUpgraded(node);
-            cluster.awaitHealthy();
-            awaitVersions(node, ReleasedBuild.V0_2_0);
-            Thread.sleep(TAKEOVER_TIME.toMillis());
-        }
+        member.useDistribution(earlier);
+        member.start();
+        member.awaitLogged("is not a member list in this version's format", Await.TIMEOUT);
+        member.kill();
 
-        traffic.assertOnlyBridgesLost("an upgrade", cluster.nodes().size() * BRIDGE_STANZAS_PER_SECOND);
-        assertNothingLost(resumable, resumable.direct());
+        oldImage.useDistribution(earlier);
+        oldImage.start();
+        oldImage.awaitConsole();
+        String refusal = assertThrows(AssertionError.class, () -> cluster.join(oldImage, cluster.node(1)))
+                .getMessage();
+        assertTrue(refusal.contains("this node runs an older release than the cluster"), refusal);
+        oldImage.stop();
+
+        startUpgraded(member);
+        cluster.awaitHealthy();
+        assertLevelIsCurrent();
         assertDataIsKept();
-        assertRoomIsKept();
-        assertCommandsAreKept(commands);
     }
 
-    /** Version 0.1.0 has no protocol version in common with its successors. */
-    @Test
+    @ParameterizedTest
     @Tag("extended")
-    void rollingUpgradeFrom010IsRefusedAndARestartOfAllNodesKeepsTheData() throws Exception {
-        form(ReleasedBuild.V0_1_0.distribution(), "--force"); // This version asks before it forms a cluster of two.
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "V1_3_0")
+    void anOlderClusterRefusesARollingUpgradeAndKeepsItsDataInARestartOfAllNodes(ReleasedBuild release)
+            throws Exception {
+        if (release == ReleasedBuild.V0_1_0) {
+            form(release.distribution(), "--force"); // This version asks before it forms a cluster of two.
+        } else {
+            form(release.distribution());
+        }
 
         cluster.node(1).stop();
         startUpgraded(cluster.node(1));
@@ -262,15 +244,56 @@ final class UpgradeIT {
             frank.message("erin@" + TestCluster.DOMAIN, "during the refusal");
             erin.awaitBody("during the refusal");
         }
+        assertEquals("NO QUORUM", cluster.node(1).state());
 
-        cluster.node(2).stop();
-        cluster.node(3).stop();
-        startUpgraded(cluster.node(2));
-        startUpgraded(cluster.node(3));
-        cluster.awaitHealthy();
-        awaitVersions(cluster.node(3), ReleasedBuild.V0_1_0);
+        upgradeAllAtOnce();
+        awaitVersions(cluster.node(3), release);
         assertDataIsKept();
         TestClient.login(cluster.node(1), "frank", "frank", "r").close();
+    }
+
+    @ParameterizedTest
+    @Tag("extended")
+    @EnumSource(names = {"V0_3_0", "V1_0_0", "V1_1_0", "V1_2_0"})
+    void theEdgeAndBridgeOfAnOlderReleaseWorkWithUpgradedNodes(ReleasedBuild release) throws Exception {
+        Path earlier = release.distribution();
+        form(earlier);
+        BridgeProcess bridge =
+                closing.add(new BridgeProcess(cluster.node(1), "calls", "trestle.bridge.media = mesh", List.of()));
+        EdgeProcess edge = closing.add(new EdgeProcess(earlier, cluster.node(1)));
+        cluster.node(1).command("space", "add", "Weekly", "--call-id", CALL_ID);
+        createRoom();
+        Set<String> commands = readOnlyCommands(cluster.node(1));
+        awaitEdge();
+
+        upgradeAllAtOnce();
+
+        bridge.start(earlier);
+        bridge.awaitReady();
+        awaitEdge();
+        call(edge, "with all nodes upgraded");
+        assertRoomIsKept();
+        assertCommandsAreKept(commands);
+    }
+
+    private void upgradeAllAtOnce() throws Exception {
+        for (NodeProcess node : cluster.nodes()) {
+            node.stop();
+        }
+        for (NodeProcess node : cluster.nodes()) {
+            startUpgraded(node);
+        }
+        cluster.awaitHealthy();
+        assertLevelIsCurrent();
+    }
+
+    private void assertLevelIsCurrent() {
+        for (NodeProcess node : cluster.nodes()) {
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> cluster.status(node),
+                    () -> cluster.status(node).contains("Feature level: " + Cluster.CURRENT_LEVEL + "\n"));
+        }
     }
 
     /** Forms a cluster of the earlier release, with two accounts and an offline message. */
