@@ -1,5 +1,6 @@
 package org.trestle.server;
 
+import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -122,7 +123,6 @@ final class CutOffTest {
 
     @Test
     void ofTwoCopiesThatWereLostTogetherOneIsKept() throws Exception {
-        cluster.atLevel(1); // At later levels, archived messages travel through the log.
         Peer one = cluster.node(2).client("bob", "one").available(0);
         Peer two = cluster.node(2).client("bob", "two").available(0);
         one.expectPresence(Presence.Type.AVAILABLE, two.jid);
@@ -133,7 +133,27 @@ final class CutOffTest {
         lose(2);
         Peer later = cluster.node(1).client("bob", "later").available(0);
         assertEquals(List.of("first", "second"), bodies(later, 2));
+        later.expectNothing();
         alice.expectNothing();
+    }
+
+    @Test
+    void twoCopiesAreNotSentAgainOnceTheirNodeHasConfirmedThem() throws Exception {
+        Peer one = cluster.node(2).client("bob", "one").available(0);
+        Peer two = cluster.node(2).client("bob", "two").available(0);
+        one.expectPresence(Presence.Type.AVAILABLE, two.jid);
+        alice.chat(BOB, "received");
+        one.expectMessage("received");
+        cluster.settleAll();
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settleAll();
+
+        cluster.cutOff(cluster.node(2));
+        alice.chat(BOB, "lost");
+        alice.expectNothing();
+        lose(2);
+
+        assertEquals(List.of("lost"), bodies(cluster.node(1).client("bob", "later").available(0), 1));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -62,28 +63,27 @@ final class CommittedMessageRouter {
             return true;
         }
         Predicate<Binding> getsOriginal = recipients(logged.message(), bindings);
-        int count = 0;
+        List<Binding> receivers = new ArrayList<>(bindings.size());
         for (int i = 0; i < bindings.size(); i++) {
-            count += getsOriginal.test(bindings.get(i)) ? 1 : 0;
+            if (getsOriginal.test(bindings.get(i))) {
+                receivers.add(bindings.get(i));
+            }
         }
         Message original = null;
-        for (int i = 0; i < bindings.size(); i++) {
-            Binding binding = bindings.get(i);
-            if (!getsOriginal.test(binding)) {
-                continue;
-            }
-            boolean isRetained =
-                    count == 1 && dispatcher.isRetainedHere(binding, logged.submitter(), logged.isSubmittedHere());
-            if (isRetained || dispatcher.isServedHere(binding)) {
+        for (int i = 0; i < receivers.size(); i++) {
+            Binding binding = receivers.get(i);
+            if (dispatcher.isServedHere(binding)) {
                 original = original == null ? logged.withArchiveId(account) : original;
-                dispatcher.deliver(binding, original, logged.index(), logged.senderPriority(), count > 1);
-                if (isRetained) {
-                    dispatcher.retainUntilApplied(binding, original, logged.index());
-                }
+                dispatcher.deliver(binding, original, logged.index(), logged.senderPriority(), receivers.size() > 1);
             }
         }
+        if (!receivers.isEmpty()
+                && dispatcher.isRetainedHere(receivers, logged.submitter(), logged.isSubmittedHere())) {
+            dispatcher.retainUntilApplied(
+                    receivers, original == null ? logged.withArchiveId(account) : original, logged.index());
+        }
         copy(logged, account, bindings, RouteHooks.Direction.RECEIVED, getsOriginal);
-        return count > 0;
+        return !receivers.isEmpty();
     }
 
     /**

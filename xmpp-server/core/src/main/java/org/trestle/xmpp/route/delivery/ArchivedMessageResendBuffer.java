@@ -33,7 +33,8 @@ import org.trestle.xmpp.session.FailoverRouting;
  * nodes confirm that they have applied the log entries and replicated the deliveries. A node that has confirmed an entry is responsible
  * for its message, even if the session has ended. If the node is lost or fenced before it confirms, the messages of its
  * ended sessions are routed again, to another session or to offline storage. {@link ReturnedStanzaHandler} does the same
- * for messages that are sent directly. Thread-safe.
+ * for messages that are sent directly. A message for several sessions is routed again only if none of them has received
+ * it. Thread-safe.
  */
 final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Listener, AutoCloseable {
     private static final String SUBJECT = "applied-range";
@@ -46,7 +47,22 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     /** Beyond this limit, the sender gets that error at once. */
     private static final long MAX_BYTES = 16 << 20;
 
-    private record Retained(Message message, boolean hasContent, long index, Instant at) {}
+    private static final class Retained {
+        final Message message;
+        final boolean hasContent;
+        final long index;
+        final Instant at;
+
+        /** The sessions that may still receive the message. */
+        final List<SessionMessages> receivers = new ArrayList<>(1);
+
+        Retained(Message message, boolean hasContent, long index, Instant at) {
+            this.message = message;
+            this.hasContent = hasContent;
+            this.index = index;
+            this.at = at;
+        }
+    }
 
     private static final class SessionMessages {
         final Queue<Retained> messages = new ArrayDeque<>(4);
@@ -125,7 +141,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
                 : CompletableFuture.failedFuture(new ClusterUnavailableException("this node has no valid lease"));
     }
 
-    void add(Binding to, Message message, long index) {
+    void add(List<Binding> receivers, Message message, long index) {
         synchronized (lock) {
             boolean hasContent = bytes + message.footprint() <= MAX_CONTENT_BYTES;
             Message kept = hasContent
@@ -136,11 +152,15 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
                 return;
             }
             bytes += kept.footprint();
-            SessionMessages session = bySession.computeIfAbsent(to.session(), first -> new SessionMessages());
-            session.node = to.waiting() ? null : to.node();
-            session.messages.add(new Retained(kept, hasContent, index, timers.now()));
-            if (!to.waiting() && polled.add(to.node())) {
-                pollLater(to.node());
+            Retained retained = new Retained(kept, hasContent, index, timers.now());
+            for (Binding to : receivers) {
+                SessionMessages session = bySession.computeIfAbsent(to.session(), first -> new SessionMessages());
+                session.node = to.waiting() ? null : to.node();
+                session.messages.add(retained);
+                retained.receivers.add(session);
+                if (!to.waiting() && polled.add(to.node())) {
+                    pollLater(to.node());
+                }
             }
         }
     }
@@ -193,11 +213,17 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
                         && !session.messages.isEmpty()
                         && session.messages.element().index > epochEndIndex
                         && session.messages.element().index <= appliedIndex) {
-                    bytes -= session.messages.remove().message.footprint();
+                    release(session.messages.element());
                 }
             }
             bySession.values().removeIf(session -> session.messages.isEmpty());
         }
+    }
+
+    /** Forgets a message that one of its sessions has received. Needs the lock. */
+    private void release(Retained retained) {
+        retained.receivers.forEach(session -> session.messages.remove(retained));
+        bytes -= retained.message.footprint();
     }
 
     @Override
@@ -216,7 +242,13 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
      */
     @Override
     public void moved(Binding before, Binding after) {
-        remove(before.session());
+        synchronized (lock) {
+            SessionMessages session = bySession.get(before.session());
+            if (session != null) {
+                List.copyOf(session.messages).forEach(this::release);
+                bySession.values().removeIf(each -> each.messages.isEmpty());
+            }
+        }
     }
 
     @Override
@@ -257,10 +289,21 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     }
 
     private void reroute(String sessionId) {
-        SessionMessages session = remove(sessionId);
-        if (session != null) {
-            cluster.bus().loop().execute(() -> session.messages.forEach(each -> reroute(sessionId, each)));
+        List<Retained> undelivered = new ArrayList<>();
+        synchronized (lock) {
+            SessionMessages session = bySession.remove(sessionId);
+            if (session == null) {
+                return;
+            }
+            for (Retained retained : session.messages) {
+                retained.receivers.remove(session);
+                if (retained.receivers.isEmpty()) {
+                    bytes -= retained.message.footprint();
+                    undelivered.add(retained);
+                }
+            }
         }
+        cluster.bus().loop().execute(() -> undelivered.forEach(each -> reroute(sessionId, each)));
     }
 
     private void reroute(String sessionId, Retained retained) {
@@ -268,16 +311,6 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             failover.rerouteUnacknowledged(retained.message, false, retained.at, retained.index, sessionId);
         } else {
             bounces.bounce(retained.message, StanzaBouncer.ONLY_ARCHIVED);
-        }
-    }
-
-    private @Nullable SessionMessages remove(String sessionId) {
-        synchronized (lock) {
-            SessionMessages session = bySession.remove(sessionId);
-            if (session != null) {
-                session.messages.forEach(each -> bytes -= each.message.footprint());
-            }
-            return session;
         }
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.delivery;
 
+import java.util.List;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
@@ -99,8 +100,15 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     /**
      * Returns whether this node must {@linkplain #retainUntilApplied retain} a message. That is the task of the node that has
      * submitted it. If one failure can take both that node and the recipient's, it is the task of the latter's standby.
+     * A message for several sessions is retained only if one failure can take them all.
      */
-    public boolean isRetainedHere(Binding to, @Nullable NodeId submitter, boolean isSubmittedHere) {
+    public boolean isRetainedHere(List<Binding> receivers, @Nullable NodeId submitter, boolean isSubmittedHere) {
+        Binding to = receivers.get(0);
+        for (int i = 1; i < receivers.size(); i++) {
+            if (!mayFailTogether(to.node(), receivers.get(i).node())) {
+                return false;
+            }
+        }
         NodeId standby = submitter != null && !to.waiting() && mayFailTogether(submitter, to.node())
                 ? cluster.standbys().standbyOf(to.node())
                 : null;
@@ -111,21 +119,18 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
         return isSubmittedHere && (to.waiting() || !to.node().equals(cluster.self()));
     }
 
-    /** Within a site, the submitter keeps its task as long as the standby may run release 1.0, which retains nothing. */
-    private boolean mayFailTogether(NodeId submitter, NodeId recipient) {
-        if (submitter.equals(recipient)) {
+    private boolean mayFailTogether(NodeId one, NodeId other) {
+        if (one.equals(other)) {
             return true;
         }
         Sites sites = cluster.sites();
-        String site = sites.siteOf(submitter);
-        return !site.isEmpty()
-                && site.equals(sites.siteOf(recipient))
-                && cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        String site = sites.siteOf(one);
+        return !site.isEmpty() && site.equals(sites.siteOf(other));
     }
 
     /** Retains a message, so that it can be rerouted if the recipient's node fails before it has delivered it. */
-    public void retainUntilApplied(Binding to, Message message, long index) {
-        resendBuffer.add(to, message, index);
+    public void retainUntilApplied(List<Binding> receivers, Message message, long index) {
+        resendBuffer.add(receivers, message, index);
     }
 
     private void enqueue(ClientSession session, Message message, long index, Priority sender, boolean copy) {
