@@ -28,7 +28,6 @@ import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.live.AvailableCallBridge;
@@ -276,9 +275,6 @@ final class ApiV1SpacesTest {
     @Test
     void managesAccessMethodsAndMembers() throws Exception {
         String space = create(SPACES, "name=Board&callId=1000");
-        node.level = Cluster.LEVEL_VERIFIED_DATA;
-        assertEquals("409 invalidOperation", failure(send("POST", space + "/accessMethods", "")));
-        node.level = Cluster.CURRENT_LEVEL;
         String method = create(space + "/accessMethods", "name=Press&callId=2000&passcode=hidden1&scope=Private");
         assertEquals("400 duplicateCoSpaceId", failure(send("POST", space + "/accessMethods", "callId=1000")));
         assertEquals("400 duplicateCoSpaceId", failure(send("POST", SPACES, "callId=2000")));

@@ -25,7 +25,6 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
@@ -176,7 +175,6 @@ final class BackupProceduresTest {
             """)
     void aLockoutRemainsUntilTheOperatorLiftsIt(String grant, String lockout, String table, String named)
             throws IOException {
-        node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
         for (String command : grant.split(";", -1)) {
             run(0, command);
         }
@@ -202,7 +200,6 @@ final class BackupProceduresTest {
 
     @Test
     void thePreviewNamesAFormerMemberOfASpace() throws IOException {
-        node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
         run(0, "space add Team --call-id 4711");
         String space = new MeetingSpaceStore(node.tables, new SecureRandom())
                 .findByCallId("4711")

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.base.budget.BoundedExecutors;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.upload.InMemoryMembers;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.schedule.BackupAgeAlarm;
@@ -50,7 +49,6 @@ final class BackupScheduleTest {
         creator.add(section);
         section.notes.put("owner", "note");
         for (InMemoryMembers.Member member : nodes) {
-            member.level = Cluster.LEVEL_VERIFIED_DATA;
             ExecutorService executor = BoundedExecutors.create("scheduled-backup", 1, 64);
             BackupScheduleCommands subsystem = new BackupScheduleCommands(
                     new BackupScheduler(new BackupScheduler.Dependencies(

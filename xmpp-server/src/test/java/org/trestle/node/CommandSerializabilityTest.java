@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.Terminal;
@@ -55,7 +54,6 @@ final class CommandSerializabilityTest {
     private Map<String, String> outcome(String setup, String first, String second, String view, boolean overtakes)
             throws IOException {
         FakeNode node = new FakeNode(Files.createTempDirectory(data, "node"));
-        node.level = Cluster.LEVEL_READ_CONDITIONS;
         CommandDispatcher commands = node.commands();
         String prepared = run(commands, "xmpp domain a.test; " + setup);
         assertFalse(prepared.contains(FAILED), prepared);

@@ -258,7 +258,6 @@ final class DialoguesTest {
             }
             case "locked keys in the file area" -> copyKeys(data, "pkcs8.key", "traditional.key");
             case "a certificate and locked keys in the file area" -> copyKeys(data, "inspected.crt", "pkcs8.key");
-            case "a node has feature level 6" -> node.level = Cluster.LEVEL_VERIFIED_DATA;
             case "every node has been upgraded" -> node.level = Cluster.CURRENT_LEVEL;
             case "a picture logo.webp" ->
                 Files.write(

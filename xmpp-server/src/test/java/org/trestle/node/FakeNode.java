@@ -551,8 +551,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 () -> !new EdgeStore(tables).edges().isEmpty()));
         fakes.add(new DnsCommands(dns));
         fakes.add(new ProbeCommands(callBridges, probe, ports));
-        fakes.add(new FederationSubsystem(
-                cluster(), () -> Cluster.LEVEL_STORE_AND_QUOTAS, settings(), FakeFederation::new));
+        fakes.add(new FederationSubsystem(cluster(), settings(), FakeFederation::new));
         fakes.add(new BackupCommands(new BackupCommands.Dependencies(
                 cluster(),
                 this,

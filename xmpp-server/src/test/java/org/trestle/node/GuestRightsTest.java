@@ -22,7 +22,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Account;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.space.MeetingSpace;
@@ -45,7 +44,6 @@ final class GuestRightsTest {
     @BeforeEach
     void addOffice(@TempDir Path data) throws IOException {
         node = new FakeNode(data);
-        node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
         commands = node.commands();
         cleanup = new GuestRightsCleanupTask(
                 node.cluster(), node.accounts(), timers, Runnable::run, new SimpleMeterRegistry());
@@ -83,13 +81,11 @@ final class GuestRightsTest {
     @Test
     void storedRightsCountForNothingAndEndWithTheUpgrade() throws IOException {
         addGuestOfEarlierRelease();
-        runCleanup();
         assertEquals(List.of("administrator", "group", "owner", "member"), storedRights());
         assertFalse(node.accounts().isAdmin(GUEST));
         assertFalse(node.spaces().spaces().isOwner(space(), GUEST));
         assertFalse(run("xmpp group show Everyone").contains(GUEST));
 
-        node.level = Cluster.LEVEL_READ_CONDITIONS;
         runCleanup();
 
         assertEquals(List.of(), storedRights());
@@ -101,7 +97,6 @@ final class GuestRightsTest {
     void theRightsInAnOlderBackupEndAgain() throws IOException {
         addGuestOfEarlierRelease();
         run("backup snapshot old");
-        node.level = Cluster.LEVEL_READ_CONDITIONS;
         runCleanup();
 
         run("backup rollback old --force --restore-access all");
@@ -124,7 +119,6 @@ final class GuestRightsTest {
                 .toList();
         await(calls.update(calls.inSpace(space().id()), call -> call.withMembers(members, Instant.now())));
 
-        node.level = Cluster.LEVEL_READ_CONDITIONS;
         runCleanup();
 
         assertEquals(

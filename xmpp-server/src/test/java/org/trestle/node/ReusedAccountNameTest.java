@@ -20,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.runtime.console.CommandDispatcher;
 
@@ -63,7 +62,6 @@ final class ReusedAccountNameTest {
     @BeforeEach
     void addUsers(@TempDir Path data) throws IOException {
         node = new FakeNode(data);
-        node.level = Cluster.LEVEL_READ_CONDITIONS;
         commands = node.commands();
         run("xmpp domain example.com");
         run("xmpp user add alice");

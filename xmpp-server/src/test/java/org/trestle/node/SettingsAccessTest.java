@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Change;
 import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.CommandDispatcher;
 
@@ -47,7 +47,6 @@ final class SettingsAccessTest {
     @BeforeEach
     void start(@TempDir Path place) throws IOException {
         fake = new FakeNode(place);
-        fake.level = Cluster.LEVEL_FENCED_DELIVERY;
         fake.useSeededRandomness();
         node = fake.commands();
         operator.save("other", "another-secret-of-enough-length");
@@ -62,11 +61,12 @@ final class SettingsAccessTest {
         return String.valueOf(Json.read(run("settings diff s.conf --json")).get(list));
     }
 
+    /** Leaves the data that release 1.2.0 had after it applied a file. */
     private void applyWithoutRecord(String text) throws IOException {
-        fake.level = Cluster.LEVEL_READ_CONDITIONS;
         operator.apply(node, text, "");
-        assertEquals(0, fake.tables.size(".applied-settings"));
-        fake.level = Cluster.LEVEL_FENCED_DELIVERY;
+        Change.Builder change = Change.of();
+        fake.tables.rows(".applied-settings").forEach(row -> change.delete(row.table(), row.key()));
+        fake.tables.commit(change.build()).toCompletableFuture().join();
     }
 
     @ParameterizedTest

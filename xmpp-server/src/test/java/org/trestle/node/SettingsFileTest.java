@@ -44,7 +44,6 @@ final class SettingsFileTest {
     @BeforeEach
     void start() throws IOException {
         fake = new FakeNode(Files.createTempDirectory(place, "node"));
-        fake.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
         fake.useSeededRandomness();
         node = fake.commands();
     }
@@ -303,13 +302,16 @@ final class SettingsFileTest {
         String less = "spaces {}, accounts {}, domains {}, groups.g.members = []";
         assertFalse(operator.apply(node, less, ""));
         assertEquals("""
+                change accounts."bob@example.com"
+                    admin: true -> false
                 change groups.g
                     members: remove ["bob@example.com"]
                 remove spaces.a
-                kept, although not in the file: accounts."bob@example.com"
-                WARNING: access remains, although not in the file: accounts."bob@example.com".admin: true
-                SUCCESS: settings changed: 2
+                WARNING: access remains, although not in the file: call-bridges.cb1
+                WARNING: access remains, although not in the file: call-bridges.cb1.manages-users: true
+                SUCCESS: settings changed: 3
                 """, operator.run(node, "settings apply s.conf --prune"));
+        assertTrue(operator.run(node, "xmpp user list").contains("bob@example.com"), "an account is never pruned");
         operator.run(node, "space show own");
         assertTrue(refusal("spaces.own.name = Taken").contains("another space"));
         assertTrue(refusal("domain = example.org").contains("--prune"));
@@ -338,15 +340,28 @@ final class SettingsFileTest {
 
     @Test
     void aRunThatFailedHalfwayContinues() throws IOException {
-        operator.save("s.conf", BRIDGE + "strangers = local");
-        fake.level = Cluster.LEVEL_STORE_AND_QUOTAS;
-        assertTrue(operator.attempt(node, "settings apply s.conf")
-                .text()
-                .matches("(?s).*line 3.*older release.*changed so far: 2.*"));
-        fake.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
-        assertEquals(
-                "change strangers: \"everyone\" -> \"local\"\nSUCCESS: settings changed: 1\n",
-                operator.run(node, "settings apply s.conf"));
+        String bob = "bob@example.com";
+        operator.run(node, "xmpp domain example.com");
+        fake.accounts().add(bob, "secret", false).toCompletableFuture().join();
+        operator.save("s.conf", BRIDGE + "groups.g.members = [\"" + bob + "\"]");
+        deleteOnceTheBridgeExists(bob);
+
+        String failure = operator.attempt(node, "settings apply s.conf").text();
+        assertTrue(failure.matches("(?s).*line 3.*changed so far: [1-9].*"), failure);
+
+        fake.accounts().add(bob, "secret", false).toCompletableFuture().join();
+        String rest = operator.run(node, "settings apply s.conf");
+        assertTrue(rest.contains("groups.g") && !rest.contains("call-bridges"), rest);
+    }
+
+    private void deleteOnceTheBridgeExists(String account) {
+        fake.tables.beforeNextCommit(() -> {
+            if (fake.tables.size("callbridges") == 0) {
+                deleteOnceTheBridgeExists(account);
+            } else {
+                fake.accounts().del(account).toCompletableFuture().join();
+            }
+        });
     }
 
     @Test
@@ -377,6 +392,7 @@ final class SettingsFileTest {
         String domains =
                 "domain = chat.example.org\ndomains.\"example.net\" {}\ncomponents.sms.secret { file = secret }\n";
         String entry = "components.\"%s\".secret { file = secret }\n";
+        fake.level = Cluster.OLDEST_LEVEL;
         assertTrue(refusal(domains + entry.formatted("irc.example.org")).contains("finish the upgrade"));
         fake.level = Cluster.LEVEL_ORDERED_HANDOVER;
         String cases = """

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
@@ -52,9 +51,7 @@ final class MeetingSpacesResource {
 
     HttpRouteResponse create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         Map<MeetingSpaceField, String> values = values(request);
-        if (services.cluster().level() >= Cluster.LEVEL_FENCED_DELIVERY) {
-            values.put(MeetingSpaceField.BOOKED, "true");
-        }
+        values.put(MeetingSpaceField.BOOKED, "true");
         MeetingSpace space =
                 Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate(request)));
         return XmlResponses.created(NAME, space.id());

@@ -118,9 +118,7 @@ public final class SocksProxy implements SharedPortProtocol, AutoCloseable {
 
     /** Returns whether the proxy is advertised and accepts connections. */
     public boolean isOffered() {
-        return settings.get().enabled()
-                && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS
-                && (settings.get().address() != null || defaultAddress.get(false) != null);
+        return settings.get().enabled() && (settings.get().address() != null || defaultAddress.get(false) != null);
     }
 
     /** @param outside whether the client is connected through an edge proxy in the DMZ */

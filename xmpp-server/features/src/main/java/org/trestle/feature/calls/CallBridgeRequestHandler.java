@@ -287,7 +287,6 @@ final class CallBridgeRequestHandler {
                 change(request, call -> calls.end(requireHostedBy(domain, call)));
             } else if (element.attribute("waiting-room") != null) {
                 boolean on = attribute(element, "waiting-room", WORD).equals("true");
-                MeetingSpaceStore.requireUpgradedCluster(cluster.level(), "a waiting room");
                 update(request, domain, call -> call.withSeating(call.seating().withWaitingRoom(on), timers.now()));
             } else {
                 boolean locked = attribute(element, "locked", WORD).equals("true");

@@ -19,7 +19,6 @@ import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.MeetingSpaceField;
-import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.OwnSpaceStore;
 import org.trestle.feature.qrcode.QrCodeText;
 import org.trestle.protocol.call.CallProtocol;
@@ -138,12 +137,6 @@ final class OwnSpacesHandler {
         String name = values.get(MeetingSpaceField.NAME);
         if (name == null ? action.equals("add") : name.isEmpty()) {
             throw new MeetingSpaceException(ErrorCategory.INVALID, "a space needs a name; nothing was changed");
-        }
-        if (action.equals("add") || "true".equals(values.get(MeetingSpaceField.WAITING_ROOM))) {
-            MeetingSpaceStore.requireUpgradedCluster(services.cluster().level(), "this change");
-        }
-        if ("true".equals(values.get(MeetingSpaceField.ADMIT_USERS))) {
-            MeetingSpaceStore.requireAdmissionOfUsers(services.cluster().level());
         }
         return switch (action) {
             case "add" -> spaces.add(user, values);

@@ -26,12 +26,11 @@ import org.trestle.feature.groups.GroupStore;
 import org.trestle.feature.roster.SubscriptionCleaner;
 
 /**
- * Removes the rights of registered accounts that version 1.1.0 and earlier have let guests gain. It runs when the upgrade is
- * complete, and whenever a restored backup brings such a right back. Guests keep their calls, unless they are in one as its
+ * Removes the rights of registered accounts that version 1.1.0 and earlier have let guests gain. It runs when the node
+ * serves, and whenever a restored backup brings such a right back. Guests keep their calls, unless they are in one as its
  * owner. Thread-safe.
  */
 public final class GuestRightsCleanupTask implements AutoCloseable {
-    private static final Duration UPGRADE_CHECK_INTERVAL = Duration.ofSeconds(3);
 
     private final Cluster cluster;
     private final Tables tables;
@@ -73,11 +72,6 @@ public final class GuestRightsCleanupTask implements AutoCloseable {
     }
 
     private CompletionStage<Boolean> run() {
-        if (cluster.level() < Cluster.LEVEL_READ_CONDITIONS) {
-            // A member of an earlier release would add the guests to the groups again at once.
-            task.request(UPGRADE_CHECK_INTERVAL);
-            return CompletableFuture.completedFuture(false);
-        }
         return BoundedExecutors.supply(executor, this::clean)
                 .thenCompose(steps -> steps)
                 .thenApply(done -> false);

@@ -30,8 +30,6 @@ import org.trestle.xmpp.policy.OpenedAddressStore;
  * or not XMPP is enabled on this node. Thread-safe.
  */
 public final class TombstoneCleanupTask implements AutoCloseable {
-    /** How often a node checks whether all members have been upgraded, which {@link #removeOrphans} requires. */
-    private static final Duration UPGRADE_CHECK_INTERVAL = Duration.ofSeconds(3);
 
     private final Cluster cluster;
     private final Executor executor;
@@ -87,21 +85,15 @@ public final class TombstoneCleanupTask implements AutoCloseable {
         return CompletableFuture.supplyAsync(names::cleanAll, executor)
                 .thenCompose(cleaned -> cleaned)
                 .thenComposeAsync(cleaned -> removeOrphans(), executor)
-                .thenApply(done -> {
-                    if (!names.isTracked()) {
-                        task.request(UPGRADE_CHECK_INTERVAL);
-                    }
-                    return false;
-                });
+                .thenApply(done -> false);
     }
 
     /**
      * Removes the room affiliations of accounts and call bridges that were deleted under an earlier release. Such
-     * releases wrote no tombstones, so the regular cleanup does not find these affiliations. This runs once, when the
-     * cluster's feature level shows that all nodes have been upgraded.
+     * releases wrote no tombstones, so the regular cleanup does not find these affiliations. This runs once.
      */
     private CompletionStage<Void> removeOrphans() {
-        if (names.isTracked() || cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
+        if (names.isTracked()) {
             return CompletableFuture.completedFuture(null);
         }
         Change marker = Change.of()

@@ -82,7 +82,7 @@ public final class MissingComponentAlarms implements AlarmTracker.Source, AutoCl
 
     /** Returns the components that have connected for the first time, or have been removed. */
     private List<String> outdatedNames() {
-        if (!cluster.serving() || cluster.level() < Cluster.LEVEL_READ_CONDITIONS) {
+        if (!cluster.serving()) {
             return List.of();
         }
         Set<String> configured = Set.copyOf(callBridges.componentNames());

@@ -3,7 +3,6 @@ package org.trestle.feature.connector;
 import java.util.List;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.RequestCost;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
@@ -42,18 +41,14 @@ public final class ProgramReportFeature implements Feature {
                 ConnectorProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.REGISTERED.costing(RequestCost.REPLICATED_WRITE),
-                request ->
-                        handle(request, services.cluster(), services.delivery().leases()));
+                request -> handle(request, services.delivery().leases()));
     }
 
-    private static void handle(IqRequest request, Cluster cluster, ConnectorLeases leases) {
+    private static void handle(IqRequest request, ConnectorLeases leases) {
         ProgramState state = ProgramState.read(request.element());
         String link = request.element().attribute(ConnectorProtocol.LINK_ATTRIBUTE);
         if (state == null || link == null) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "a report needs a link and a known state"));
-        } else if (cluster.level() < Cluster.LEVEL_FENCED_DELIVERY) {
-            request.refuse(
-                    StanzaError.of(Condition.FEATURE_NOT_IMPLEMENTED, "not all nodes are upgraded; try again later"));
         } else {
             String pings = request.element().attribute(ConnectorProtocol.PINGS_ATTRIBUTE);
             leases.report(String.valueOf(request.iq().from()), link, state, PingHabit.of(pings))

@@ -18,7 +18,6 @@ import org.trestle.auth.callbridge.GatewayPrivilege;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.address.ComponentAddresses;
-import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.domains.ComponentArguments;
@@ -170,7 +169,6 @@ final class GatewayCommands {
     }
 
     private View add(ConsoleRequest request) throws ConsoleException, IOException {
-        requireUpgradedCluster();
         boolean generated = request.option(SECRET_FILE) == null;
         Secret secret = generated ? Secret.random(random) : secret(request);
         String name = ComponentArguments.newName(cluster, settings, request.argument(0));
@@ -200,7 +198,6 @@ final class GatewayCommands {
     }
 
     private Confirmation convert(ConsoleRequest request) throws ConsoleException {
-        requireUpgradedCluster();
         ReadBarrier.await(cluster, request);
         if (request.has(TO_CALL_BRIDGE)) {
             Gateway former = Await.appliedEverywhere(cluster, gateways.convertToCallBridge(name(request)));
@@ -210,14 +207,6 @@ final class GatewayCommands {
         Gateway gateway = Await.appliedEverywhere(cluster, gateways.convertFromCallBridge(name(request)));
         return Confirmation.of(
                 gateway.name() + " is a component, and is not asked about calls; its secret is unchanged");
-    }
-
-    private void requireUpgradedCluster() throws ConsoleException {
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "a node still runs an older release, which has only call bridges; upgrade all nodes first");
-        }
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {

@@ -65,7 +65,6 @@ final class InvitationStore {
     private static final int TOKEN_BYTES = 16;
     private static final int ID_CHARS = 12;
 
-    private final Cluster cluster;
     private final Tables tables;
     private final Accounts accounts;
     private final InstantSource clock;
@@ -87,7 +86,6 @@ final class InvitationStore {
     }
 
     InvitationStore(Cluster cluster, Accounts accounts, InstantSource clock) {
-        this.cluster = cluster;
         this.tables = cluster.tables();
         this.accounts = accounts;
         this.clock = clock;
@@ -144,11 +142,6 @@ final class InvitationStore {
 
     /** Throws if the link cannot be issued now. */
     void check(Invitation invitation) throws AccountException {
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            throw new AccountException(
-                    ErrorCategory.CONFLICT,
-                    "invitation and reset links need this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-        }
         // Links share their memory with the operator's settings, so users may fill only the smallest share of it.
         boolean full = invitation.kind().addsContact()
                 ? !tables.hasFewerRows(TABLE, MAX_INVITATIONS_FOR_USERS)

@@ -58,7 +58,7 @@ final class FocusFailover implements RoomRules, AutoCloseable {
     @Override
     public boolean holdForSuccessor(Occupant occupant) {
         JitsiInstallation installation = installationOfFocus(occupant);
-        return installation != null && cluster.level() >= Cluster.LEVEL_READ_CONDITIONS && hold(installation, occupant);
+        return installation != null && hold(installation, occupant);
     }
 
     @Override

@@ -45,7 +45,7 @@ final class JingleSessionTracker implements RoomRules {
     @Override
     public List<Stanza> beforeRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
         String sid = JitsiProtocolConstants.offeredSession(sender, request);
-        if (sid == null || sid.length() > MAX_SID_CHARS || cluster.level() < Cluster.LEVEL_READ_CONDITIONS) {
+        if (sid == null || sid.length() > MAX_SID_CHARS) {
             return List.of();
         }
         String key = room + "/" + receiver.nick();

@@ -47,10 +47,6 @@ public final class JitsiServiceContext {
         return installations;
     }
 
-    /** Returns whether all nodes have the feature level that a new kind of row needs. */
-    public boolean hasLevel(int level) {
-        return context.services().cluster().level() >= level;
-    }
 
     public Tables tables() {
         return context.services().cluster().tables();

@@ -158,10 +158,6 @@ public final class LdapCommands implements Subsystem {
                     ErrorCategory.MISSING,
                     "this server does not serve " + domain + "; \"xmpp multi_domain add " + domain + "\" adds it");
         }
-        if (cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "a member of the cluster is too old for LDAP; upgrade all nodes first");
-        }
         LdapSettings former = store.get(domain);
         if (former == null && store.list().size() >= MAX_DIRECTORIES) {
             throw new ConsoleException(

@@ -19,7 +19,7 @@ import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqHandlerScope;
 
 /**
- * Implements XEP-0313 and XEP-0441 for accounts. Archives are available once the cluster has reached feature level 5.
+ * Implements XEP-0313 and XEP-0441 for accounts.
  */
 public final class AccountArchiveFeature implements Feature {
     @Override

@@ -20,7 +20,7 @@ public final class ArchiveEnableDisableCommands {
 
     private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
             .with("Enabled", "enabled", OutputSchema.FLAG, Status::enabled)
-            .with("Active (needs feature level 5)", "active", OutputSchema.FLAG, Status::active);
+            .with("Active", "active", OutputSchema.FLAG, Status::active);
 
     private final Cluster cluster;
     private final ClusterWideSettingsStore settings;
@@ -61,19 +61,12 @@ public final class ArchiveEnableDisableCommands {
     private Status show(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         boolean enabled = settings.get(ClusterWideSetting.ARCHIVES_OFF) == null;
-        return new Status(enabled, enabled && isSupported());
-    }
-
-    private boolean isSupported() {
-        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
+        return new Status(enabled, enabled);
     }
 
     private Confirmation turnOn() throws ConsoleException {
         Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.ARCHIVES_OFF, null));
-        return Confirmation.of(
-                isSupported()
-                        ? "messages are archived"
-                        : "messages will be archived when every member runs a release with feature level 5");
+        return Confirmation.of("messages are archived");
     }
 
     private Confirmation turnOff() throws ConsoleException {

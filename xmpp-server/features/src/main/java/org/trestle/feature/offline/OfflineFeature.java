@@ -10,7 +10,6 @@ import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.base.error.FailureCauses;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -148,9 +147,7 @@ public final class OfflineFeature implements Feature {
                         dated,
                         isRestricted(context, message),
                         archived,
-                        context.services().cluster().level() >= Cluster.LEVEL_VERIFIED_DATA
-                                ? OfflineMessage.SenderSequence.of(origin)
-                                : null),
+                        OfflineMessage.SenderSequence.of(origin)),
                 sender);
         if (kept == null) {
             return archived;

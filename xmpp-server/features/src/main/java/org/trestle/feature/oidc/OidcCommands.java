@@ -141,21 +141,12 @@ final class OidcCommands implements Subsystem {
         if (store.get() == null) {
             throw notConfigured();
         }
-        requireLevel(Cluster.LEVEL_CONNECTORS_AND_GRANTS, "a trial sign-in");
         String link = trials.create();
         List<String> lines = new ArrayList<>(List.of("within " + TrialLinks.LIFETIME.toMinutes()
                 + " minutes, open a link whose host is in a registered redirect URI, and sign in:"));
         testedRedirectUris()
                 .forEach(uri -> lines.add(uri.substring(0, uri.length() - SignInRoute.CALLBACK.length()) + link));
         return new Confirmation(lines);
-    }
-
-    private void requireLevel(int level, String purpose) throws ConsoleException {
-        if (cluster.level() < level) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "a member of the cluster is too old for " + purpose + "; upgrade all nodes first");
-        }
     }
 
     private OidcStatus check() {
@@ -220,7 +211,6 @@ final class OidcCommands implements Subsystem {
 
     private Confirmation set(ConsoleRequest request) throws ConsoleException, IOException {
         ReadBarrier.require(cluster);
-        requireLevel(Cluster.LEVEL_VERIFIED_DATA, "single sign-on");
         OidcSettings former = store.get();
         OidcSettings settings = merge(former == null ? Map.of() : former.values(), request);
         List<String> lines = new ArrayList<>(List.of("people sign in at " + settings.issuer()));
@@ -272,7 +262,6 @@ final class OidcCommands implements Subsystem {
             if (value != null && (value.isBlank() || value.equalsIgnoreCase("none"))) {
                 values.remove(option);
             } else if (value != null && !option.isFromFile()) {
-                requireLevel(option.level(), option.flag());
                 values.put(option, option == OidcOption.ISSUER ? IdnConverter.url(value.strip()) : value.strip());
             }
         }

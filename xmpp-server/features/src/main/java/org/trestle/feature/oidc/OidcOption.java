@@ -1,7 +1,6 @@
 package org.trestle.feature.oidc;
 
 import java.util.Locale;
-import org.trestle.cluster.api.Cluster;
 
 /** The settings of the provider. The constants' names are stored, so they must not change. */
 enum OidcOption {
@@ -23,13 +22,6 @@ enum OidcOption {
     /** Returns the option of {@code xmpp oidc set}. */
     String flag() {
         return "--" + name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    /** Returns the feature level that every member needs in order to read settings with this option. */
-    int level() {
-        return this == MAIL_DOMAINS || this == PARAMETERS
-                ? Cluster.LEVEL_CONNECTORS_AND_GRANTS
-                : Cluster.LEVEL_VERIFIED_DATA;
     }
 
     /** Returns whether the stored value is the content of a file, which is never shown. */

@@ -56,11 +56,6 @@ final class PushEnableDisableHandler {
     }
 
     private @Nullable StanzaError refusal(PushRegistration registration) {
-        if (!PushFeature.isAvailable(services)) {
-            return StanzaError.of(
-                    Condition.SERVICE_UNAVAILABLE,
-                    "push notifications are unavailable until every node has been upgraded");
-        }
         String domain = registration.service().domain();
         // Refuse this server's own domains as push services. Notifications are sent from the server's JID, so a user
         // could otherwise publish to a local service with the server's privileges.

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Set;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.RequestCost;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -36,9 +35,7 @@ final class PushFeature implements Feature {
                 new PushTriggers(store, publisher, services.cluster().directory());
         PushEnableDisableHandler requests = new PushEnableDisableHandler(context, store);
         context.untilClosed(store.watch());
-        context.discovery()
-                .accountInfo(account ->
-                        isAvailable(services) ? new DiscoInfo(List.of(), Set.of(NAMESPACE), List.of()) : null);
+        context.discovery().accountInfo(account -> new DiscoInfo(List.of(), Set.of(NAMESPACE), List.of()));
         context.iq(
                 Iq.Type.SET,
                 "enable",
@@ -66,14 +63,6 @@ final class PushFeature implements Feature {
             }
             return null;
         });
-    }
-
-    /**
-     * Returns whether all nodes run a release that supports push notifications. Earlier releases cannot replicate a
-     * disconnected session that waits to be woken by a notification.
-     */
-    static boolean isAvailable(FeatureServices services) {
-        return services.cluster().level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
     }
 
     /**

@@ -190,10 +190,6 @@ public final class SpamCommands {
             throw new ConsoleException(
                     "\"" + request.argument(0) + "\" is not one of everyone, local and nobody; nothing was changed");
         }
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "a node still runs an older release; upgrade all nodes first");
-        }
         Await.appliedEverywhere(
                 cluster,
                 StrangerPolicy.SETTING.set(cluster.tables(), policy == StrangerPolicy.EVERYONE ? null : policy));

@@ -65,8 +65,7 @@ final class SpamReportFeature implements Feature {
     private static CompletionStage<?> store(
             FeatureServices services, UserSession sender, Element block, Counter received) {
         Map<Jid, Element> reports = reportsIn(block);
-        // Members of an earlier release do not know the table. Until they are upgraded, the request only blocks.
-        if (reports.isEmpty() || services.cluster().level() < Cluster.LEVEL_VERIFIED_DATA) {
+        if (reports.isEmpty() ) {
             return CompletableFuture.completedFuture(null);
         }
         Tables tables = services.cluster().tables();

@@ -180,7 +180,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
                 names.tlsHost(),
                 relay.load(),
                 NatBypassRoutePlanner.directHost(plan, clusterAddresses),
-                cluster.level() < Cluster.LEVEL_READ_CONDITIONS ? "" : plan.ipv6Host());
+                plan.ipv6Host());
     }
 
     private void poll() {

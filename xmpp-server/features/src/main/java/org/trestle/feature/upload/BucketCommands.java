@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 import org.trestle.admin.settings.BucketOptions;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.runtime.console.Await;
@@ -67,11 +66,7 @@ final class BucketCommands {
     }
 
     Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
-        requireLevel(Cluster.LEVEL_STORE_AND_QUOTAS);
         S3Location location = BucketOptions.location(request);
-        if (!location.hasPermanentKeys()) {
-            requireLevel(Cluster.LEVEL_VERIFIED_DATA);
-        }
         BlobStore target;
         try {
             target = uploads.bucket.open(location);
@@ -92,13 +87,6 @@ final class BucketCommands {
                         "the bucket keeps deleted files as old versions; allow the key to list and delete versions, or"
                                 + " let a lifecycle rule expire them")
                 : Confirmation.of(enabled);
-    }
-
-    private void requireLevel(int level) throws ConsoleException {
-        if (uploads.cluster.level() < level) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "a node still runs an older release; upgrade all nodes first");
-        }
     }
 
     private DataLoss lossOfEnabling(S3Location location, BlobStore target) throws ConsoleException {

@@ -96,9 +96,6 @@ public final class UploadService implements AutoCloseable {
         if (!settings.policy().enabled()) {
             return "disabled";
         }
-        if (cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
-            return "waiting until all nodes have been upgraded";
-        }
         return origin() == null ? "not offered, because this node serves no HTTPS and no URL is set" : null;
     }
 

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.json.Json;
@@ -180,31 +179,6 @@ final class JitsiPollsTest {
             sendToService(bob, "polls", answers(vote % 2 == 0 ? "[true,false]" : "[false,true]"));
             assertEquals("answer-poll", json(bob, "polls").get("command"));
         }
-    }
-
-    @Test
-    void votesFromDuringAnUpgradeAreKept() throws Exception {
-        meet.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_VERIFIED_DATA);
-        sendToService(alice, "polls", jsonMessage(ASKED));
-        json(carol, "polls");
-        for (Peer each : List.of(alice, bob)) {
-            sendToService(each, "polls", answers("[true,false]"));
-            json(carol, "polls");
-        }
-        assertEquals(List.of(), List.copyOf(meet.cluster.node(0).tables.rows("of-room.votes")));
-        meet.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_CONNECTORS_AND_GRANTS);
-        sendToService(bob, "polls", answers("[false,true]"));
-        json(carol, "polls");
-        assertEquals(1, meet.cluster.node(0).tables.rows("of-room.votes").size());
-
-        Peer dave = meet.participant(1, "standup");
-        enter(dave, ROOM, nick(dave));
-        Map<?, ?> poll = (Map<?, ?>) ((List<?>) json(dave, "polls").get("polls")).get(0);
-        assertEquals(
-                List.of(
-                        Map.of("name", "yes", "voters", List.of(Map.of("id", nick(alice), "name", ""))),
-                        Map.of("name", "no", "voters", List.of(Map.of("id", nick(bob), "name", "")))),
-                poll.get("answers"));
     }
 
     private static Element speaks(String silence) {

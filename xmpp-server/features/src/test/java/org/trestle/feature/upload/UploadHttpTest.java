@@ -3,7 +3,6 @@ package org.trestle.feature.upload;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.feature.upload.UploadCluster.ALICE;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.base.error.FailureCauses;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.upload.catalog.SlotIssuer;
 import org.trestle.feature.upload.catalog.UploadPolicy;
@@ -366,12 +364,5 @@ final class UploadHttpTest {
         assertEquals(200, node.get(path).statusCode());
         node.freeBytes = Long.MAX_VALUE;
         cluster.await("the alarm clears", () -> node.alarms().isEmpty());
-    }
-
-    @Test
-    void isNotOfferedWhileAnOlderMemberRemains() {
-        assertTrue(node.service.isOffered());
-        node.member.level = Cluster.LEVEL_DURABLE_STANDBY;
-        assertFalse(node.service.isOffered());
     }
 }

@@ -15,7 +15,6 @@ import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableKind;
@@ -69,9 +68,6 @@ public final class NodeInvitationCreators {
 
     /** Records the caller of a command as the creator of a token, which must not be shown before this completes. */
     public CompletionStage<?> record(String token, String caller) {
-        if (node.cluster().level() < Cluster.LEVEL_READ_CONDITIONS) {
-            return CompletableFuture.completedFuture(null);
-        }
         AdministratorCredential creator = AdministratorCredential.of(tables, node.accounts(), caller);
         return tables.commit(Change.of()
                 .put(TABLE, InviteToken.parse(token).id(), FORMAT.write(creator::encode))

@@ -113,11 +113,6 @@ public final class SiteDrain implements AutoCloseable {
             return;
         }
         requireKnown(site);
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "a site can be drained only after all nodes have been upgraded; use \"node drain\" on each of its nodes; nothing was changed");
-        }
         if (!force) {
             refuseIfUnsafe(site);
         }

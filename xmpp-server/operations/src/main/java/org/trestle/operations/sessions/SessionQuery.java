@@ -1,6 +1,5 @@
 package org.trestle.operations.sessions;
 
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,8 +25,6 @@ public final class SessionQuery {
     public static final int MAX_RESULTS = 1000;
 
     private static final String SESSION_PAGE = "sessions.page";
-    /** The name of the RPC that earlier releases use to list sessions. It returns only the first page. */
-    private static final String SESSIONS = "sessions";
 
     private static final String REFUSALS = "refusals";
 
@@ -55,7 +52,6 @@ public final class SessionQuery {
         this.localConnections = localConnections;
         this.journal = journal;
         this.executor = executor;
-        cluster.rpc().register(SESSIONS, filter -> replyAsync(this::sessions, filter));
         cluster.rpc().register(SESSION_PAGE, request -> replyAsync(this::sessionPage, request));
         cluster.rpc().register(REFUSALS, nothing -> replyAsync(this::refusals, nothing));
     }
@@ -66,10 +62,6 @@ public final class SessionQuery {
         } catch (RejectedExecutionException busy) {
             return CompletableFuture.failedFuture(busy);
         }
-    }
-
-    private byte[] sessions(byte[] request) {
-        return encode(localPage("", new String(request, StandardCharsets.UTF_8), "", MAX_RESULTS));
     }
 
     private byte[] sessionPage(byte[] request) {
@@ -96,17 +88,17 @@ public final class SessionQuery {
         return StringRowJsonCodec.encode(rows);
     }
 
-    /**
-     * Decodes one node's reply to a sessions RPC. Nodes of earlier releases always reply from the first JID and send no
-     * offset, so the requested page is selected from the reply here.
-     */
-    private static SessionPage decode(Peer node, byte[] reply, String after, int limit) {
+    private static SessionPage decode(Peer node, byte[] reply) {
         List<List<String>> rows = StringRowJsonCodec.decode(reply);
         List<String> counts = rows.get(0);
-        SessionPage page =
-                SessionPage.select(rows.stream().skip(1).map(row -> ConnectionInfo.of(node.name(), row)), after, limit);
-        long offset = counts.size() > 1 ? Long.parseLong(counts.get(1)) : page.offset();
-        return new SessionPage(Long.parseLong(counts.get(0)), offset, page.found(), List.of());
+        return new SessionPage(
+                Long.parseLong(counts.get(0)),
+                Long.parseLong(counts.get(1)),
+                rows.stream()
+                        .skip(1)
+                        .map(row -> ConnectionInfo.of(node.name(), row))
+                        .toList(),
+                List.of());
     }
 
     private byte[] refusals(byte[] request) {
@@ -142,10 +134,7 @@ public final class SessionQuery {
         byte[] request = StringRowJsonCodec.encode(List.of(List.of(filter, after, Integer.toString(limit))));
         return cluster.rpc()
                 .call(node.id(), SESSION_PAGE, request)
-                .exceptionallyCompose(failure -> node.up()
-                        ? cluster.rpc().call(node.id(), SESSIONS, filter.getBytes(StandardCharsets.UTF_8))
-                        : CompletableFuture.failedFuture(failure))
-                .thenApply(reply -> decode(node, reply, after, limit))
+                .thenApply(reply -> decode(node, reply))
                 .exceptionallyAsync(
                         failure -> {
                             SessionPage page = SessionPage.select(entries.of(node, filter).stream(), after, limit);

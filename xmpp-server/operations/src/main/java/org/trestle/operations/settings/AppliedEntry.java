@@ -14,7 +14,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * The replicated record of what settings files have applied to one entry. It is written from feature level 9 on.
+ * The replicated record of what settings files have applied to one entry. Release 1.2.0 and earlier have written none.
  *
  * @param instance tells the entry from a later one of the same name
  * @param managers the file that manages each {@link Statement}, by its hash

@@ -14,7 +14,6 @@ import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.console.ApiCommandCall;
 import org.trestle.runtime.console.Await;
@@ -60,10 +59,6 @@ final class Reconciler {
 
     ApplyOptions options() {
         return options;
-    }
-
-    boolean keepsRecords() {
-        return node.cluster().level() >= Cluster.LEVEL_FENCED_DELIVERY;
     }
 
     SectionReconciler<?> section(String name) {

@@ -358,9 +358,6 @@ final class SectionReconciler<T> {
     }
 
     private List<Change.Op> recordUpdate(String name, @Nullable EntryMerge<T> before) {
-        if (!file.keepsRecords()) {
-            return List.of();
-        }
         AppliedEntry next = merge(name).record(before);
         return next.equals(recorded(name)) ? List.of() : List.of(next.toWrite(section.name(), key(name)));
     }

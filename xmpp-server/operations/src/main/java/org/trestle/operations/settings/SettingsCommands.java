@@ -169,10 +169,6 @@ public final class SettingsCommands {
                 new CommandDispatcher(node.hooks().commands()),
                 sections,
                 declared);
-        if (options.pruneManaged() && !file.keepsRecords()) {
-            request.progress("WARNING: " + ApplyOptions.PRUNE_MANAGED
-                    + " removes nothing until all nodes are upgraded, and the file has then been applied once");
-        }
         return file;
     }
 }

@@ -191,11 +191,6 @@ public final class CallBridgeCommands implements Subsystem {
             case "off" -> false;
             default -> throw new ConsoleException("the handover must be on or off; nothing was changed");
         };
-        if (isEnabled && cluster.level() < Cluster.LEVEL_FENCED_DELIVERY) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "the handover needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-        }
         Await.appliedEverywhere(cluster, callBridges.setHandover(nameOf(request), isEnabled));
         return Confirmation.of(
                 isEnabled

@@ -13,7 +13,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -153,20 +152,6 @@ final class SessionQueryTest {
         for (int limit = 1; limit <= 6; limit++) {
             assertEquals(expected, allPages(query, limit), "limit " + limit);
         }
-    }
-
-    @Test
-    void pagesIncludeTheSessionsOfAnEarlierRelease() {
-        there.register(
-                "sessions",
-                filter -> CompletableFuture.completedFuture(StringRowJsonCodec.encode(List.of(
-                        List.of("2"),
-                        List.of("a@example.com/a", "session", "192.0.2.7", "tls", NOON.toString()),
-                        List.of("c@example.com/a", "session", "192.0.2.7", "tls", NOON.toString())))));
-        SessionQuery query =
-                sessionQuery(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), session("b@example.com/a"));
-        assertEquals(
-                List.of("a@example.com/a there", "b@example.com/a here", "c@example.com/a there"), allPages(query, 1));
     }
 
     private static List<String> allPages(SessionQuery query, int limit) {

@@ -66,7 +66,7 @@ public final class NodeListQuery {
                 parameter -> fingerprints.get().thenApply(values -> {
                     List<String> first = Stream.concat(Stream.of(String.valueOf(listen.port())), values.stream())
                             .toList();
-                    String authority = cluster.level() >= Cluster.LEVEL_READ_CONDITIONS ? clusterCa.get() : null;
+                    String authority = clusterCa.get();
                     return authority == null ? List.of(first) : List.of(first, List.of(authority));
                 }));
         return this;

@@ -77,7 +77,6 @@ public final class JoinPageCommands implements Subsystem {
 
     private Branding set(ConsoleRequest request) throws IOException, ConsoleException {
         JoinPageImage image = imageOf(request);
-        services.requireUpgradedCluster("a picture on the join page");
         byte[] file = request.terminal().file(request.argument(1));
         Await.appliedEverywhere(services.cluster(), images.set(image, file));
         return current();

@@ -10,7 +10,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
-import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
@@ -43,23 +42,6 @@ public record MeetingSpaceAndCallStores(
                 policy,
                 new GuestJoinLinkBuilder(policy, defaultOrigin),
                 clock);
-    }
-
-    /** Refuses a setting that a node of an earlier release would ignore. */
-    void requireUpgradedCluster(String setting) throws ConsoleException {
-        require(() -> MeetingSpaceStore.requireUpgradedCluster(cluster.level(), setting));
-    }
-
-    void requireAdmissionOfUsers() throws ConsoleException {
-        require(() -> MeetingSpaceStore.requireAdmissionOfUsers(cluster.level()));
-    }
-
-    private static void require(Runnable check) throws ConsoleException {
-        try {
-            check.run();
-        } catch (MeetingSpaceException refused) {
-            throw new ConsoleException(refused.category(), String.valueOf(refused.getMessage()));
-        }
     }
 
     /** Returns the one space that an operator's argument identifies by its ID, call ID, URI or name. */

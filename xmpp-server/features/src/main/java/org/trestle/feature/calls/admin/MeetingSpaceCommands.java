@@ -387,16 +387,10 @@ public final class MeetingSpaceCommands implements Subsystem {
         }
         if (request.has("--waiting-room")) {
             boolean on = request.isOn("--waiting-room");
-            if (on) {
-                services.requireUpgradedCluster("a waiting room");
-            }
             values.put(MeetingSpaceField.WAITING_ROOM, on ? "true" : "");
         }
         if (request.has("--admit-users")) {
             boolean on = request.isOn("--admit-users");
-            if (on) {
-                services.requireAdmissionOfUsers();
-            }
             values.put(MeetingSpaceField.ADMIT_USERS, on ? "true" : "");
         }
         return values;

@@ -411,11 +411,6 @@ public final class CallHistoryCommands {
     }
 
     private CallWebhook setWebhook(ConsoleRequest request) throws ConsoleException, IOException {
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "the webhook needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-        }
         URI url = url(request.argument(0));
         ReadBarrier.await(cluster, request);
         CallWebhook earlier = CallWebhook.of(cluster.tables());

@@ -209,9 +209,6 @@ public final class CallAdmission {
 
     /** Records the grant of a new guest account, so that the account ends when the grant is revoked. */
     public CompletionStage<?> recordGuest(String guest, MeetingSpace space, String grant) {
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            return CompletableFuture.completedFuture(null); // A member does not know the table yet.
-        }
         return new GuestAdmissionStore(cluster.tables()).add(guest, new GuestAdmissionStore.Origin(space.id(), grant));
     }
 

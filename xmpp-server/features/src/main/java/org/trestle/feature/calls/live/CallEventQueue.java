@@ -12,7 +12,6 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
@@ -41,13 +40,11 @@ public final class CallEventQueue {
     private static final String LAST_DROP = "last-dropped-event";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    private final Cluster cluster;
     private final Tables tables;
     private final MeetingSpaceStore spaces;
 
-    CallEventQueue(Cluster cluster, MeetingSpaceStore spaces) {
-        this.cluster = cluster;
-        this.tables = cluster.tables();
+    CallEventQueue(Tables tables, MeetingSpaceStore spaces) {
+        this.tables = tables;
         this.spaces = spaces;
     }
 
@@ -72,9 +69,6 @@ public final class CallEventQueue {
             @Nullable LiveCall after,
             Instant now,
             boolean interrupted) {
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            return; // A member does not know the tables yet.
-        }
         LiveCall call = Objects.requireNonNull(after == null ? before : after);
         Map<String, LiveCall.Member> earlier = byConnection(before);
         Map<String, LiveCall.Member> later = byConnection(after);

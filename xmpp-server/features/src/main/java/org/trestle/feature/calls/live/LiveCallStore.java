@@ -73,7 +73,7 @@ public final class LiveCallStore {
         this.tables = cluster.tables();
         this.draining = new DrainingSites(cluster);
         this.hosts = new AvailableCallBridgeStore(cluster);
-        this.events = new CallEventQueue(cluster, new MeetingSpaceStore(tables, random));
+        this.events = new CallEventQueue(tables, new MeetingSpaceStore(tables, random));
         this.clock = clock;
         this.random = random;
     }
@@ -185,11 +185,9 @@ public final class LiveCallStore {
                         : current);
     }
 
-    /** Returns whether the call has participants whom no bridge confirms. Nodes below level 8 record no confirmations. */
+    /** Returns whether the call has participants whom no bridge confirms. */
     boolean isSilent(LiveCall call) {
-        return !call.isEmpty()
-                && call.lastSeen().isOlderThan(SILENCE_TIMEOUT, clock.instant())
-                && cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
+        return !call.isEmpty() && call.lastSeen().isOlderThan(SILENCE_TIMEOUT, clock.instant());
     }
 
     LiveCall interruptedIfSilent(LiveCall call) {
@@ -347,7 +345,7 @@ public final class LiveCallStore {
                 ? Change.of().delete(TABLE, space, version)
                 : Change.of().put(TABLE, space, after.encode(), version);
         LiveCall last = after == null ? interruptedIfSilent(Objects.requireNonNull(before)) : after;
-        boolean interrupted = last.lastSeen().lost() && cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
+        boolean interrupted = last.lastSeen().lost();
         events.add(write, before, after, interrupted ? last.lastSeen().time() : clock.instant(), interrupted);
         return new Plan<>(write.build(), Optional.ofNullable(after));
     }

@@ -30,7 +30,6 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -79,29 +78,6 @@ public final class MeetingSpaceStore {
     public MeetingSpaceStore(Tables tables, SecureRandom random) {
         this.tables = tables;
         this.random = random;
-    }
-
-    /**
-     * Refuses a setting that a node of an earlier release would ignore.
-     *
-     * @param level the cluster's feature level
-     * @param setting names the setting in the error message
-     */
-    public static void requireUpgradedCluster(int level, String setting) {
-        if (level < Cluster.LEVEL_VERIFIED_DATA) {
-            throw new MeetingSpaceException(
-                    ErrorCategory.CONFLICT,
-                    setting + " needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-        }
-    }
-
-    /** Refuses {@link MeetingSpaceField#ADMIT_USERS} while a node would drop that field when it changes the space. */
-    public static void requireAdmissionOfUsers(int level) {
-        if (level < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            throw new MeetingSpaceException(
-                    ErrorCategory.CONFLICT,
-                    "admitting users without the waiting room needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-        }
     }
 
     /** Returns all spaces, ordered by name. */

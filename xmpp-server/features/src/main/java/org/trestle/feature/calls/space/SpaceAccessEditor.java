@@ -166,13 +166,7 @@ public final class SpaceAccessEditor {
         return spaces.replace(space, before -> before.withoutMembers(account::equals));
     }
 
-    /** Also refuses while a node of an earlier release would drop the addition when it changes the space. */
     private void requireRoom(List<?> items, int max, String name) {
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            throw new MeetingSpaceException(
-                    ErrorCategory.CONFLICT,
-                    name + " need this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-        }
         if (items.size() >= max) {
             throw new MeetingSpaceException(
                     ErrorCategory.CONFLICT,

@@ -74,7 +74,7 @@ public final class FederationCapability {
         uses.xmppServer().accept(listening -> network.settings(listening, uses.buffers()));
 
         NodeHooks hooks = node.hooks();
-        hooks.add(new FederationSubsystem(node.cluster(), node.cluster()::level, node.settings(), uses.running()::get));
+        hooks.add(new FederationSubsystem(node.cluster(), node.settings(), uses.running()::get));
         hooks.parts()
                 .provide(FederationSharedPortProtocol.class, new FederationSharedPortProtocol(tls, uses.running()));
         hooks.closeWithNode("federation lookups", network);

@@ -11,7 +11,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -96,18 +95,12 @@ final class FederationCommands {
             "");
 
     private final Cluster cluster;
-    private final IntSupplier featureLevel;
     private final ClusterWideSettingsStore settings;
     private final FederationStore store;
     private final FederationStatusCollector survey;
 
-    FederationCommands(
-            Cluster cluster,
-            IntSupplier featureLevel,
-            ClusterWideSettingsStore settings,
-            FederationStatusCollector survey) {
+    FederationCommands(Cluster cluster, ClusterWideSettingsStore settings, FederationStatusCollector survey) {
         this.cluster = cluster;
-        this.featureLevel = featureLevel;
         this.settings = settings;
         this.store = new FederationStore(cluster.tables());
         this.survey = survey;
@@ -193,16 +186,7 @@ final class FederationCommands {
         return store.read();
     }
 
-    /**
-     * Commits a federation setting. It fails while any member runs an earlier release, because such a member supports
-     * neither the settings table nor the inter-node messages of federation.
-     */
     private void commit(Supplier<CompletionStage<Tables.Outcome>> change) throws ConsoleException {
-        if (featureLevel.getAsInt() < Cluster.LEVEL_STORE_AND_QUOTAS) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "federation needs this release on every node; upgrade the other nodes first (\"xmpp cluster status\")");
-        }
         Await.appliedEverywhere(cluster, change.get());
     }
 

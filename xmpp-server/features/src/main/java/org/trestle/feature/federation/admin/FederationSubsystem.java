@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -31,7 +30,6 @@ public final class FederationSubsystem implements Subsystem {
     private static final int MAX_LINK_FINDINGS = 10;
 
     private final Cluster cluster;
-    private final IntSupplier featureLevel;
     private final ClusterWideSettingsStore settings;
     private final FederationStore store;
     private final FederationStatusCollector survey;
@@ -39,12 +37,8 @@ public final class FederationSubsystem implements Subsystem {
 
     /** @param local supplies the service of this node, or null while XMPP is not running */
     public FederationSubsystem(
-            Cluster cluster,
-            IntSupplier featureLevel,
-            ClusterWideSettingsStore settings,
-            Supplier<@Nullable FederationAdminOperations> local) {
+            Cluster cluster, ClusterWideSettingsStore settings, Supplier<@Nullable FederationAdminOperations> local) {
         this.cluster = cluster;
-        this.featureLevel = featureLevel;
         this.settings = settings;
         this.store = new FederationStore(cluster.tables());
         this.survey = new FederationStatusCollector(cluster, local);
@@ -75,7 +69,7 @@ public final class FederationSubsystem implements Subsystem {
     @Override
     public List<ConsoleCommand<?>> commands() {
         List<ConsoleCommand<?>> all = new ArrayList<>(CommandDefinition.bind(
-                FederationCommands.definitions(), new FederationCommands(cluster, featureLevel, settings, survey)));
+                FederationCommands.definitions(), new FederationCommands(cluster, settings, survey)));
         all.addAll(CommandDefinition.bind(
                 FederationLinkCommands.definitions(), new FederationLinkCommands(store, settings, survey, local)));
         return all;

@@ -173,14 +173,6 @@ public final class JitsiCommands implements Subsystem {
         return installation;
     }
 
-    /** Refuses a setting that some nodes would ignore. */
-    static void requireUpgraded(Cluster cluster, String setting) throws ConsoleException {
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            throw new ConsoleException(
-                    "some nodes run an earlier release, which does not support " + setting + "; upgrade them first");
-        }
-    }
-
     /**
      * @param program the account that takes requests in the program's brewery room
      * @param hidden the account with which the program joins meetings invisibly

@@ -197,7 +197,7 @@ final class JitsiSections {
     }
 
     private static TokenCommands.Key parseTokenKey(String content) throws ConsoleException {
-        return TokenCommands.key(SettingType.bytes(content), "the file", Integer.MAX_VALUE);
+        return TokenCommands.key(SettingType.bytes(content), "the file");
     }
 
     private static String fileKey(String content) throws ConsoleException {

@@ -54,7 +54,6 @@ final class MeetingSettingCommands {
             String option = "--" + each.id();
             boolean on = request.has(option) ? request.isOn(option) : each.isOn(cluster.tables(), installation);
             if (request.has(option)) {
-                JitsiCommands.requireUpgraded(cluster, option);
                 each.put(change, installation, on);
             }
             states.add(each.id() + (on ? " is on" : " is off"));
@@ -67,7 +66,6 @@ final class MeetingSettingCommands {
 
     private Confirmation enableFiles(ConsoleRequest request) throws ConsoleException, IOException {
         String domain = JitsiCommands.installation(cluster, request).domain();
-        JitsiCommands.requireUpgraded(cluster, "file sharing");
         String file = request.argument(1);
         FileTokenKey key = FileTokenKey.parse(
                 name(request, "--issuer", domain),

@@ -81,7 +81,6 @@ final class TokenCommands {
         if (text == null) {
             return List.of();
         }
-        JitsiCommands.requireUpgraded(cluster, option);
         List<String> names = Stream.of(text.split(",", -1)).map(String::strip).toList();
         if (names.contains("") || text.length() > MAX_LIST_CHARS) {
             throw new ConsoleException(option + " needs names that are separated by commas, with at most "
@@ -97,7 +96,7 @@ final class TokenCommands {
         byte[] file = named == null || isUrl(named)
                 ? typed.getBytes(StandardCharsets.UTF_8)
                 : request.terminal().file(named);
-        Key key = key(file, named, cluster.level());
+        Key key = key(file, named);
         key.requireUnambiguousOrInUse(TokenSettings.of(cluster.tables(), domain));
         return new TokenSettings(
                 request.argument(1), key.type(), key.text(), request.has(GUESTS), request.has(TENANTS));
@@ -121,7 +120,7 @@ final class TokenCommands {
     }
 
     /** @param named the name of the file, or null for a secret that was typed at the prompt */
-    static Key key(byte[] file, @Nullable String named, int level) throws ConsoleException {
+    static Key key(byte[] file, @Nullable String named) throws ConsoleException {
         String text = TextDecoder.trim(TextDecoder.decode(file));
         if (isUrl(text)) {
             return new Key(KeyType.KEY_SERVER, storable(address(text)));
@@ -129,7 +128,7 @@ final class TokenCommands {
         try {
             SigningKeys keys = SigningKeys.parse(file);
             if (keys != null) {
-                return new Key(KeyType.KEY, storable(encode(keys, level)));
+                return new Key(KeyType.KEY, storable(keys.encode()));
             }
             SecretFileParser.Reading reading = named == null
                     ? SecretFileParser.Reading.unambiguous(new String(file, StandardCharsets.UTF_8))
@@ -147,20 +146,6 @@ final class TokenCommands {
                             + ". Nothing was changed",
                     unusable);
         }
-    }
-
-    /**
-     * Encodes the token signing keys for storage. While any node runs an earlier release, this fails unless the keys
-     * are a single RSA key in PEM format. Earlier releases support nothing else, and would refuse every token.
-     */
-    private static String encode(SigningKeys keys, int level) throws KeyFormatException, ConsoleException {
-        String encoded = keys.encode();
-        if (level < Cluster.LEVEL_STORE_AND_QUOTAS
-                && (encoded.startsWith("{") || !keys.algorithms().contains("RS256"))) {
-            throw new ConsoleException(
-                    "some nodes run an earlier release, which supports only one RSA key in PEM format; upgrade them first");
-        }
-        return encoded;
     }
 
     private static String storable(String key) throws ConsoleException {

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.jitsi.JitsiService;
 import org.trestle.feature.jitsi.JitsiServiceContext;
@@ -29,7 +28,7 @@ import org.trestle.protocol.xml.Element;
  * them, so that every node can forward it to the participants that are connected to that node.
  *
  * <p>The votes of each participant have a row of their own, so that their number does not limit the polls of a large
- * meeting. While a node of an earlier release is a member, votes are stored inside the polls, where it looks for them.
+ * meeting. The polls that release 1.0.0 and earlier have stored contain their votes.
  */
 public final class PollService implements JitsiService {
     private static final String TYPE = "polls";
@@ -102,10 +101,6 @@ public final class PollService implements JitsiService {
         return Objects.requireNonNull(ballots);
     }
 
-    private boolean usesBallots() {
-        return Objects.requireNonNull(meetings).hasLevel(Cluster.LEVEL_CONNECTORS_AND_GRANTS);
-    }
-
     private void sendState(BareJid room, Occupant newcomer) {
         Map<String, @Nullable Object> stored = data().get(room);
         List<String> ids = List.copyOf(polls(stored).keySet());
@@ -141,7 +136,7 @@ public final class PollService implements JitsiService {
     @Override
     public OptionalInt rewrittenBytes(BareJid room, Occupant sender, Element request) {
         Map<String, @Nullable Object> payload = payload(request);
-        boolean isBallot = payload != null && ANSWER.equals(payload.get("command")) && usesBallots();
+        boolean isBallot = payload != null && ANSWER.equals(payload.get("command"));
         return OptionalInt.of((isBallot ? ballots().ofParticipant(sender.nick()) : data()).bytes(room));
     }
 
@@ -185,20 +180,11 @@ public final class PollService implements JitsiService {
         } else if (!(payload.get("answers") instanceof List<?> answers) || !poll.accepts(answers)) {
             request.refuse(StanzaError.of(
                     Condition.BAD_REQUEST, "a vote must contain true or false for each answer of the poll"));
-        } else if (usesBallots()) {
+        } else {
             request.reportFailure(ballots()
                     .ofParticipant(request.sender().nick())
                     .chargedTo(request)
                     .change(request.room(), now -> Ballot.addVote(now, voter(request), id, answers)));
-        } else {
-            Voter voter = voter(request);
-            request.reportFailure(data().chargedTo(request).change(request.room(), now -> {
-                Poll current = poll(now, id);
-                Poll answered = current == null ? null : current.answered(Map.of(voter, answers));
-                if (answered != null && !answered.equals(current)) {
-                    put(now, answered, ANSWER, voteNotice(id, answers, voter));
-                }
-            }));
         }
     }
 

@@ -1,7 +1,6 @@
 package org.trestle.feature.muc.admin;
 
 import java.util.List;
-import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.muc.model.RoomConfig;
 import org.trestle.feature.muc.store.RoomCreationSettings;
@@ -83,7 +82,6 @@ public final class RoomCreationCommands {
         if (request.options().keySet().stream().allMatch("--json"::equals)) {
             throw new ConsoleException("name at least one setting, such as --persistent on");
         }
-        requireUpgraded();
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         Defaults old = RoomCreationSettings.defaults(cluster.tables());
         String history = request.option("--history");
@@ -121,7 +119,6 @@ public final class RoomCreationCommands {
             throw new ConsoleException(
                     "\"" + request.argument(0) + "\" is not one of everyone, accounts and admins; nothing was changed");
         }
-        requireUpgraded();
         Await.appliedEverywhere(
                 cluster,
                 RoomCreationSettings.CREATORS.set(cluster.tables(), creators == Creators.EVERYONE ? null : creators));
@@ -134,13 +131,5 @@ public final class RoomCreationCommands {
             case ACCOUNTS -> "only permanent accounts may create rooms";
             case ADMINS -> "only administrators may create rooms";
         };
-    }
-
-    /** A member of an earlier release would ignore the setting. */
-    private void requireUpgraded() throws ConsoleException {
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "a node still runs an older release; upgrade all nodes first");
-        }
     }
 }

@@ -166,10 +166,6 @@ public final class BackupScheduleCommands implements Subsystem {
     }
 
     private Confirmation set(ConsoleRequest request) throws ConsoleException, IOException {
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "a node still runs an older release; upgrade all nodes first");
-        }
         Instant now = scheduler.node.timers().now();
         Duration interval = duration(request, "--every", DEFAULT_INTERVAL, MIN_INTERVAL);
         Duration maxAge = duration(request, "--max-age", interval.multipliedBy(2), interval);
