@@ -70,8 +70,7 @@ final class NodeAuthentication {
                 derivation,
                 timers::now,
                 ServedDomains.only(() -> served(settings, config)),
-                cleanup.names(),
-                cluster::level);
+                cleanup.names());
         started.add(
                 "cleanup of guests' rights",
                 new GuestRightsCleanupTask(cluster, accounts, timers, cleaner, runtime.metrics));

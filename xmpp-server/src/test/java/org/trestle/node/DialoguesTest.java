@@ -173,7 +173,6 @@ final class DialoguesTest {
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "the two other nodes were restored and have served" -> node.machines.restoreOthers();
-            case "a node runs the first release" -> node.level = 1;
             case "a node runs 1.3.0" -> node.level = Cluster.LEVEL_FENCED_DELIVERY;
             case "both sites have taken over" -> node.machines.takeOverTwice(node.sites);
             case "a clone of the second node runs" -> node.machines.cloneSecond();

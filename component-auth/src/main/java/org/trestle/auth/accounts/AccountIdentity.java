@@ -2,7 +2,6 @@ package org.trestle.auth.accounts;
 
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
@@ -18,9 +17,9 @@ public final class AccountIdentity {
 
     private AccountIdentity() {}
 
-    /** Returns the identity for a new account. Below feature level 6, some members could not read a row that has one. */
-    static long create(int featureLevel) {
-        return featureLevel < Cluster.LEVEL_VERIFIED_DATA ? NONE : RANDOM.nextLong() | 1;
+    /** Returns the identity for a new account. */
+    static long create() {
+        return RANDOM.nextLong() | 1;
     }
 
     /** Returns the identity in a row of the table of accounts. */

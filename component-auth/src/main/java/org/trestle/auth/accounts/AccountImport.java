@@ -38,7 +38,6 @@ final class AccountImport {
     private final ImportFile file;
     private final ReplacedPasswordStore replacedPasswords;
     private final boolean passwords;
-    private final int featureLevel;
     private final Predicate<ImportReport> shouldContinue;
     private final ExecutorService workers;
 
@@ -57,15 +56,13 @@ final class AccountImport {
             KeyDerivation derivation,
             ImportFile file,
             boolean passwords,
-            int featureLevel,
             Predicate<ImportReport> shouldContinue) {
         this.tables = tables;
         this.deletedNames = deletedNames;
         this.derivation = derivation;
         this.file = file;
-        this.replacedPasswords = new ReplacedPasswordStore(tables, () -> featureLevel);
+        this.replacedPasswords = new ReplacedPasswordStore(tables);
         this.passwords = passwords;
-        this.featureLevel = featureLevel;
         this.shouldContinue = shouldContinue;
         AtomicInteger count = new AtomicInteger();
         this.workers = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), task -> {
@@ -183,7 +180,7 @@ final class AccountImport {
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(ReplicatedAccountStore.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
-            long identity = row == null ? AccountIdentity.create(featureLevel) : AccountIdentity.of(row);
+            long identity = row == null ? AccountIdentity.create() : AccountIdentity.of(row);
             byte[] value = new AccountRow(admin, account.getValue()).encode(identity);
             if (row == null) {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, Change.ABSENT);

@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
@@ -17,7 +16,6 @@ import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -81,19 +79,13 @@ public final class AccountImportExport {
     private final DeletedAccountTombstones deletedNames;
     private final KeyDerivation derivation;
     private final ServedDomains domains;
-    private final IntSupplier featureLevel;
 
     AccountImportExport(
-            Tables tables,
-            DeletedAccountTombstones deletedNames,
-            KeyDerivation derivation,
-            ServedDomains domains,
-            IntSupplier featureLevel) {
+            Tables tables, DeletedAccountTombstones deletedNames, KeyDerivation derivation, ServedDomains domains) {
         this.tables = tables;
         this.deletedNames = deletedNames;
         this.derivation = derivation;
         this.domains = domains;
-        this.featureLevel = featureLevel;
     }
 
     /** Returns what {@link #create} would do with an entry, and changes nothing. */
@@ -143,11 +135,6 @@ public final class AccountImportExport {
                 return new Checked(entry, created, derive ? derivation.derive(password) : null);
             }
             ScramKeys keys = ScramKeys.from(entry.keys());
-            if (!keys.isComplete() && featureLevel.getAsInt() < Cluster.LEVEL_STORE_AND_QUOTAS) {
-                throw new IllegalArgumentException(
-                        "a member of the cluster is too old for accounts that lack some SCRAM"
-                                + " keys; upgrade all nodes first");
-            }
             return new Checked(
                     entry,
                     created,
@@ -195,7 +182,7 @@ public final class AccountImportExport {
 
     /** Adds an account, and deletes the rows that a former account of this name has left behind. */
     private void add(Change.Builder change, String jid, ScramKeys keys, Entry entry) {
-        long identity = AccountIdentity.create(featureLevel.getAsInt());
+        long identity = AccountIdentity.create();
         change.put(
                 ReplicatedAccountStore.TABLE, jid, new AccountRow(entry.admin(), keys).encode(identity), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, jid);

@@ -15,14 +15,12 @@ record AccountRow(boolean admin, ScramKeys keys) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(2);
 
     /**
-     * The row format for an account that has no SCRAM key for some hash functions. Only members of feature level 5 can
-     * read it.
+     * The row format for an account that has no SCRAM key for some hash functions.
      */
     private static final VersionedEncoding SUBSET_FORMAT = new VersionedEncoding(3);
 
     /**
-     * The row format for an account with an identity: the identity, followed by a row in one of the other formats. Only
-     * members of feature level 6 can read it.
+     * The row format for an account with an identity: the identity, followed by a row in one of the other formats.
      */
     private static final VersionedEncoding IDENTITY_FORMAT = new VersionedEncoding(4);
 

@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.cluster.api.Change;
@@ -122,11 +121,8 @@ public interface Accounts {
     /** Returns the validity of the credentials that sessions, push registrations and upload slots were derived from. */
     CredentialRevocations revocations();
 
-    /**
-     * Returns the operations that import and export account credentials for a migration between servers.
-     * {@code featureLevel} supplies the cluster's current feature level.
-     */
-    AccountImportExport transfer(IntSupplier featureLevel);
+    /** Returns the operations that import and export account credentials for a migration between servers. */
+    AccountImportExport transfer();
 
     /** Returns what {@link #importAll} would do with each row, and changes nothing. */
     ImportPreview previewImport(byte[] file, boolean passwords) throws AccountException;

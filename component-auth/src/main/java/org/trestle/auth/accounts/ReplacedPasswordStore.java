@@ -3,7 +3,6 @@ package org.trestle.auth.accounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -13,7 +12,6 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
@@ -31,11 +29,9 @@ final class ReplacedPasswordStore {
     private static final Logger LOG = LoggerFactory.getLogger(ReplacedPasswordStore.class);
 
     private final Tables tables;
-    private final IntSupplier featureLevel;
 
-    ReplacedPasswordStore(Tables tables, IntSupplier featureLevel) {
+    ReplacedPasswordStore(Tables tables) {
         this.tables = tables;
-        this.featureLevel = featureLevel;
     }
 
     /** Returns the replaced keys that have the salts of the current ones, newest first. */
@@ -59,7 +55,7 @@ final class ReplacedPasswordStore {
 
     /** Returns the keys that precede a new password, newest first, or none if they cannot be stored. */
     List<ScramKeys> withCurrent(String jid, ScramKeys current) {
-        if (featureLevel.getAsInt() < Cluster.LEVEL_READ_CONDITIONS || !current.isComplete()) {
+        if (!current.isComplete()) {
             return List.of();
         }
         return Stream.concat(

@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,6 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateBudgets;
@@ -53,7 +51,6 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final DevicePasswordStore devicePasswords;
     private final ReplacedPasswordStore replacedPasswords;
     private final AccountUpdates updates;
-    private final IntSupplier featureLevel;
 
     /** Allows accounts in any domain. {@code clock} determines when guests expire. */
     public ReplicatedAccountStore(Tables tables, KeyDerivation derivation, InstantSource clock) {
@@ -75,18 +72,6 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             InstantSource clock,
             ServedDomains domains,
             DeletedAccountTombstones deletedNames) {
-        this(tables, derivation, clock, domains, deletedNames, () -> Cluster.CURRENT_LEVEL);
-    }
-
-    /** Creates the store for a cluster whose members may run different releases. */
-    public ReplicatedAccountStore(
-            Tables tables,
-            KeyDerivation derivation,
-            InstantSource clock,
-            ServedDomains domains,
-            DeletedAccountTombstones deletedNames,
-            IntSupplier featureLevel) {
-        this.featureLevel = featureLevel;
         this.deletedNames = deletedNames;
         this.tables = tables;
         this.clock = clock;
@@ -97,7 +82,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         this.identityLinks = new IdentityLinkStore(tables);
         this.devicePasswords = new DevicePasswordStore(tables, derivation, clock);
         this.revocations = new CredentialRevocations(tables);
-        this.replacedPasswords = new ReplacedPasswordStore(tables, featureLevel);
+        this.replacedPasswords = new ReplacedPasswordStore(tables);
         this.updates = new AccountUpdates(tables, derivation, replacedPasswords, revocations);
         this.missingKeys = new AccountsWithoutScramKeyCounter(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
@@ -167,8 +152,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
      * that the new account does not inherit them.
      */
     Change.Builder addition(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
-        Change.Builder change = Change.of()
-                .put(TABLE, key, account.encode(AccountIdentity.create(featureLevel.getAsInt())), Change.ABSENT);
+        Change.Builder change = Change.of().put(TABLE, key, account.encode(AccountIdentity.create()), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, key);
         AlternateScramKeyStore.write(change, key, account.keys(), tables);
         boolean ordinary = accountStatus.equals(AccountStatus.DEFAULT);
@@ -388,13 +372,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue) {
         try {
             return new AccountImport(
-                            tables,
-                            deletedNames,
-                            derivation,
-                            ImportFile.read(file, domains),
-                            passwords,
-                            featureLevel.getAsInt(),
-                            shouldContinue)
+                            tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, shouldContinue)
                     .run();
         } catch (AccountException invalidFile) {
             return CompletableFuture.failedFuture(invalidFile);
@@ -417,8 +395,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     @Override
-    public AccountImportExport transfer(IntSupplier featureLevel) {
-        return new AccountImportExport(tables, deletedNames, derivation, domains, featureLevel);
+    public AccountImportExport transfer() {
+        return new AccountImportExport(tables, deletedNames, derivation, domains);
     }
 
     @Override

@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.LocalTables;
@@ -58,19 +57,6 @@ final class ReplicatedAccountStoreTest {
         got(accounts.del(sam));
         got(accounts.importAll(file, true, report -> true));
         assertEquals(3, new HashSet<>(List.of(AccountIdentity.NONE, first, AccountIdentity.of(tables, sam))).size());
-    }
-
-    @Test
-    void olderMembersCanReadTheAccountsOfAMixedCluster() throws Exception {
-        ReplicatedAccountStore mixed = new ReplicatedAccountStore(
-                tables,
-                derivation,
-                InstantSource.system(),
-                ServedDomains.ANY,
-                new DeletedAccountTombstones(tables),
-                () -> Cluster.LEVEL_STORE_AND_QUOTAS);
-        got(mixed.add("sam@trestle.test", "one", false));
-        assertEquals(2, tables.rows("users").get(0).value()[0], "the row format");
     }
 
     @Test

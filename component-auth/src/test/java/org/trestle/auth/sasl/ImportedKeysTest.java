@@ -2,7 +2,6 @@ package org.trestle.auth.sasl;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.InstantSource;
 import java.util.Base64;
@@ -15,7 +14,6 @@ import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
-import org.trestle.cluster.api.Cluster;
 
 /** Logs in to accounts that were created from the SCRAM keys of another server. */
 final class ImportedKeysTest extends MechanismsHarness {
@@ -29,7 +27,7 @@ final class ImportedKeysTest extends MechanismsHarness {
             decode("6dlGYMOdZcOPutkcNY8U2g7vK9Y="),
             decode("D+CSWLOshSulAsxiupA+qs2/fTE="));
 
-    private final AccountImportExport transfer = accounts.transfer(() -> Cluster.LEVEL_STORE_AND_QUOTAS);
+    private final AccountImportExport transfer = accounts.transfer();
 
     @Test
     void offersOnlyMechanismsForWhichTheAccountHasKeys() throws Exception {
@@ -88,14 +86,6 @@ final class ImportedKeysTest extends MechanismsHarness {
                         new AccountImportExport.Entry("carol@trestle.test", null, List.of())));
         success(scram("SCRAM-SHA-512", "bob", "secret", TLS, null));
         assertEquals("not-authorized", condition(plain("\0carol\0anything")));
-    }
-
-    @Test
-    void refusesIncompleteKeysWhileAMemberCannotReadThem() {
-        AccountImportExport.Result result =
-                accounts.transfer(() -> 4).preview(new AccountImportExport.Entry(USER, null, List.of(PENCIL)));
-        assertEquals(AccountImportExport.Outcome.REFUSED, result.outcome());
-        assertTrue(result.reason().contains("upgrade all nodes"), result.reason());
     }
 
     private String create(AccountImportExport.Entry... entries) throws Exception {

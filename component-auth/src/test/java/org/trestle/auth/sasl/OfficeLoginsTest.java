@@ -30,7 +30,6 @@ import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 
 /** Both sides of the default limits at one address: those who know their password log in, and guessing stays slow. */
 @Tag("slow")
@@ -40,12 +39,7 @@ final class OfficeLoginsTest extends MechanismsHarness {
     private static final String GENERATED = "kT3vXq9LmA7wZp2RbN8sYc4HdF6gJe1U";
 
     private final ReplicatedAccountStore staff = new ReplicatedAccountStore(
-            tables,
-            derivation,
-            InstantSource.system(),
-            ServedDomains.ANY,
-            new DeletedAccountTombstones(tables),
-            () -> Cluster.LEVEL_READ_CONDITIONS);
+            tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
     private final AtomicLong nanos = new AtomicLong();
     private final SaslMechanisms node = new AccountSaslMechanisms(
             new AccountSaslMechanisms.Keys(staff, derivation, new ClusterKey(tables, random)),

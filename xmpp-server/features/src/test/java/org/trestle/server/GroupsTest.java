@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -17,13 +16,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.time.SystemTimers;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.groups.GroupCommands;
 import org.trestle.feature.groups.GroupSyncTask;
 import org.trestle.feature.groups.SharedRosterSync;
-import org.trestle.feature.roster.SharedRosterStore;
-import org.trestle.protocol.jid.BareJid;
+import org.trestle.feature.roster.CopiedContacts;
 import org.trestle.runtime.console.CommandDefinition;
 
 /** Tests what the members of local and LDAP groups see in their rosters and rooms. */
@@ -75,16 +72,14 @@ final class GroupsTest extends LdapFixture {
     @Test
     void theCopiesOfAnEarlierReleaseAreRemovedWithoutAChangeForTheUser() throws Exception {
         Tables tables = cluster.node(0).tables;
-        cluster.node(0).maxLevel = Cluster.LEVEL_VERIFIED_DATA;
         Wire alice = session("alice");
         addContact(alice, "carol@trestle.test", "Lunch");
         group("add Team");
         group("member add Team alice@trestle.test bob@trestle.test carol@trestle.test");
-        assertEquals(3, tables.size("of-account.shared-contacts"));
+        await(tables.commit(
+                CopiedContacts.of(tables, "alice@trestle.test", "Team", "bob@trestle.test", "carol@trestle.test")));
         String copied = roster(alice);
         assertContains(copied, "jid='bob@trestle.test' subscription='both'><group>Team<");
-
-        cluster.node(0).maxLevel = Integer.MAX_VALUE;
 
         group("set Team --description upgraded");
         assertEquals(0, tables.size("of-account.shared-contacts"));
@@ -236,12 +231,7 @@ final class GroupsTest extends LdapFixture {
         configure("--force");
         sync("");
         Tables tables = cluster.node(0).tables;
-        await(tables.commit(new SharedRosterStore(tables)
-                .plan(
-                        BareJid.of("dave@trestle.test"),
-                        Map.of(
-                                BareJid.of("erin@trestle.test"),
-                                new SharedRosterStore.SharedContact("", List.of("Ops"))))));
+        await(tables.commit(CopiedContacts.of(tables, "dave@trestle.test", "Ops", "erin@trestle.test")));
         group("add Team");
         group("member add Team alice@trestle.test");
         Wire dave = session("dave");

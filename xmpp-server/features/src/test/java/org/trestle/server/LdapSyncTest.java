@@ -215,7 +215,7 @@ final class LdapSyncTest extends LdapFixture {
     @Test
     void readsAllPagesAndAdoptsImportedAccountsWithoutPasswords() throws Exception {
         accounts()
-                .transfer(() -> 5)
+                .transfer()
                 .create(List.of(new AccountImportExport.Entry("user7@trestle.test", null, List.of())))
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);

@@ -332,7 +332,7 @@ final class ExportRoundTripTest {
     private List<String> observe(MigrationConsole console) throws Exception {
         TestCluster.Node node = console.node;
         List<String> seen = new ArrayList<>();
-        AccountImportExport credentials = node.accounts.transfer(node::level);
+        AccountImportExport credentials = node.accounts.transfer();
         RosterImportExport rosters = new RosterImportExport(node.tables);
         for (Account account : node.accounts.list()) {
             BareJid jid = BareJid.of(account.jid());

@@ -95,7 +95,7 @@ final class ImportRestrictionsTest {
     }
 
     private List<ScramKey> keys() {
-        return console.node.accounts.transfer(console.node::level).keys(jid());
+        return console.node.accounts.transfer().keys(jid());
     }
 
     private Room room() {

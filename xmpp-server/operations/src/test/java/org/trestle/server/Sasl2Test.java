@@ -209,7 +209,7 @@ final class Sasl2Test extends WebServers {
     @Test
     void monalAddsTheKeysThatAnImportedAccountLacks() throws Exception {
         Accounts accounts = cluster.node(0).accounts;
-        AccountImportExport transfer = accounts.transfer(() -> Cluster.LEVEL_STORE_AND_QUOTAS);
+        AccountImportExport transfer = accounts.transfer();
         List<ScramKey> sha1 = transfer.keys("alice@trestle.test").subList(0, 1);
         accounts.del("alice@trestle.test")
                 .thenCompose(done ->

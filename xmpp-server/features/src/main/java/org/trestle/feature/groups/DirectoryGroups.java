@@ -45,8 +45,8 @@ public record DirectoryGroups(
         for (Map.Entry<String, Set<String>> group : members.entrySet()) {
             String key = GroupStore.nameKey(group.getKey());
             Row row = stored.get(key);
-            if (group.getValue().size() > Group.maxRosterMembers(cluster)) {
-                problems.add("the group " + group.getKey() + " has more than " + Group.maxRosterMembers(cluster)
+            if (group.getValue().size() > Group.MAX_MEMBERS) {
+                problems.add("the group " + group.getKey() + " has more than " + Group.MAX_MEMBERS
                         + " members and is not a shared roster; exclude it with --roster-groups");
                 continue;
             }

@@ -2,7 +2,6 @@ package org.trestle.feature.groups;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 
 /**
@@ -20,8 +19,6 @@ public record Group(
         boolean sharedRoster,
         @Nullable String directory,
         @Nullable String allAccountsOf) {
-    /** The maximum size of a shared roster during an upgrade from version 1.0.0, which copies it into each member's roster. */
-    private static final int MAX_COPIED_MEMBERS = 500;
 
     /** The maximum of the sizes of one account's shared rosters together. Its whole roster must fit into a session's queue. */
     static final int MAX_SHARED_CONTACTS = 20_000;
@@ -34,15 +31,6 @@ public record Group(
     /** Returns the name that is unique in the cluster. That of an LDAP group ends with its domain. */
     public String qualifiedName() {
         return directory == null ? name : name + "@" + directory;
-    }
-
-    /** Returns the maximum size of a group with a shared roster. */
-    public static int maxRosterMembers(Cluster cluster) {
-        return cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS ? MAX_COPIED_MEMBERS : MAX_MEMBERS;
-    }
-
-    int maxMembers(Cluster cluster) {
-        return sharedRoster ? maxRosterMembers(cluster) : MAX_MEMBERS;
     }
 
     /** Returns whether the account is a member because all accounts of its domain are. */

@@ -199,11 +199,6 @@ public final class GroupCommands {
         if (typed == null || typed.equalsIgnoreCase("none")) {
             return null;
         }
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "a group of all accounts needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-        }
         if (Jid.parse(typed) instanceof DomainJid domain
                 && settings.domainNames().contains(domain.domain())) {
             return domain.domain();

@@ -55,7 +55,7 @@ final class GroupRoomsFeature implements Feature {
                 cluster,
                 services.timers(),
                 new BackgroundTaskHealth("group-bookmarks", services.registry()),
-                () -> sync.mayHaveWork() && cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS,
+                sync::mayHaveWork,
                 sync::run);
         for (String table : List.of(RoomGroups.TABLE, Membership.TABLE)) {
             context.untilClosed(tables.watch(table, (before, after) -> task.request(Duration.ZERO)));

@@ -20,7 +20,8 @@ record GroupRostersFeature(RosterFeature rosters) implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        SharedGroupIndex index = new SharedGroupIndex(context.services().cluster());
+        SharedGroupIndex index =
+                new SharedGroupIndex(context.services().cluster().tables());
         index.watch(rosters.share(index)).forEach(context::untilClosed);
     }
 }

@@ -44,10 +44,6 @@ final class GroupSnapshot {
         return memberships.keySet();
     }
 
-    String displayName(String account) {
-        return memberships.getOrDefault(account, Membership.NONE).displayName();
-    }
-
     List<Group> groupsOf(String account) {
         return memberships.getOrDefault(account, Membership.NONE).groups().stream()
                 .map(groups::get)

@@ -52,11 +52,9 @@ public final class GroupStore {
     private static final int MAX_MEMBERS_PER_CHANGE = 100;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private final Cluster cluster;
     private final Tables tables;
 
     public GroupStore(Cluster cluster) {
-        this.cluster = cluster;
         this.tables = cluster.tables();
     }
 
@@ -114,11 +112,6 @@ public final class GroupStore {
 
     public CompletionStage<Group> add(String name, String description, boolean sharedRoster) {
         return update(() -> {
-            if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-                throw new AccountException(
-                        ErrorCategory.CONFLICT,
-                        "groups need this release on every node; finish the upgrade first (\"xmpp cluster status\")");
-            }
             if (!tables.hasFewerRows(TABLE, MAX_GROUPS)) {
                 throw new AccountException(
                         ErrorCategory.CONFLICT,
@@ -134,7 +127,6 @@ public final class GroupStore {
     /** Changes the properties that are not null. */
     public CompletionStage<Group> change(
             Group group, @Nullable String name, @Nullable String description, @Nullable Boolean sharedRoster) {
-        int size = members(group).size();
         return update(() -> {
             Row row = editable(group);
             Group before = Group.decode(row);
@@ -145,9 +137,6 @@ public final class GroupStore {
                     sharedRoster == null ? before.sharedRoster() : sharedRoster,
                     name == null ? before.directory() : null,
                     before.allAccountsOf());
-            if (after.maxMembers(cluster) < before.maxMembers(cluster)) {
-                requireSize(after, size);
-            }
             Change.Builder change = Change.of().put(TABLE, after.id(), after.encode(), row.version());
             if (!nameKey(after.qualifiedName()).equals(nameKey(before.qualifiedName()))) {
                 requireFree(after.name());
@@ -239,11 +228,11 @@ public final class GroupStore {
         editable(group);
         int members = members(group).size();
         requireSize(group, members + 1);
-        if (members + invited >= group.maxMembers(cluster)) {
+        if (members + invited >= Group.MAX_MEMBERS) {
             throw new AccountException(
                     ErrorCategory.CONFLICT,
                     "the group " + group.name() + " has " + members + " members and " + invited
-                            + " open invitations, and its limit is " + group.maxMembers(cluster)
+                            + " open invitations, and its limit is " + Group.MAX_MEMBERS
                             + "; revoke an invitation, or split the group");
         }
     }
@@ -293,8 +282,7 @@ public final class GroupStore {
                         .filter(row -> RegisteredAccount.find(image, row.key()) != null)
                         .count();
         requireSize(group, size);
-        ReadSet.require(
-                Precondition.Count.growthOfAtMost(group.maxMembers(cluster) - size, Membership.TABLE, filter, rows));
+        ReadSet.require(Precondition.Count.growthOfAtMost(Group.MAX_MEMBERS - size, Membership.TABLE, filter, rows));
     }
 
     static Change.Builder putMembership(
@@ -347,15 +335,12 @@ public final class GroupStore {
         }
     }
 
-    private void requireSize(Group group, int members) throws AccountException {
-        if (members > group.maxMembers(cluster)) {
+    private static void requireSize(Group group, int members) throws AccountException {
+        if (members > Group.MAX_MEMBERS) {
             throw new AccountException(
                     ErrorCategory.CONFLICT,
-                    "the group " + group.name() + " would have " + members + " members, but "
-                            + (group.maxMembers(cluster) < Group.MAX_MEMBERS
-                                    ? "a shared roster has at most " + group.maxMembers(cluster)
-                                            + " until every node is upgraded; split it, or use --roster off"
-                                    : "a group has at most " + Group.MAX_MEMBERS + "; split it"));
+                    "the group " + group.name() + " would have " + members + " members, but a group has at most "
+                            + Group.MAX_MEMBERS + "; split it");
         }
     }
 

@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.RegisteredAccount;
 import org.trestle.base.io.UnreadableDataException;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -29,7 +28,6 @@ import org.trestle.protocol.jid.Jid;
  * Reads take no lock, and see the changes of a batch of log entries when the batch has been applied. Thread-safe.
  */
 final class SharedGroupIndex implements SharedGroups {
-    private final Cluster cluster;
     private final Tables tables;
     private final Map<BareJid, List<SharedGroup>> byAccount = new ConcurrentHashMap<>();
 
@@ -41,9 +39,8 @@ final class SharedGroupIndex implements SharedGroups {
     private final Map<String, SharedGroup> groups = new HashMap<>();
     private final Set<String> changedGroups = new HashSet<>();
 
-    SharedGroupIndex(Cluster cluster) {
-        this.cluster = cluster;
-        this.tables = cluster.tables();
+    SharedGroupIndex(Tables tables) {
+        this.tables = tables;
     }
 
     /** Builds the index, and keeps it current until the registrations are closed. */
@@ -64,13 +61,7 @@ final class SharedGroupIndex implements SharedGroups {
 
     @Override
     public List<SharedGroup> of(BareJid account) {
-        List<SharedGroup> found = byAccount.get(account);
-        return found != null && isEnabled() ? found : List.of();
-    }
-
-    /** While some members of the cluster read only stored rosters, {@link SharedRosterSync} copies the contacts there. */
-    private boolean isEnabled() {
-        return cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        return byAccount.getOrDefault(account, List.of());
     }
 
     private void groupChanged(String id) {
@@ -149,9 +140,7 @@ final class SharedGroupIndex implements SharedGroups {
                         after.isEmpty() ? byAccount.remove(account) : byAccount.put(account, after), List.of());
                 notifications.add(() -> listener.changed(account, before, after));
             }
-            if (isEnabled()) {
-                notifications.forEach(Runnable::run);
-            }
+            notifications.forEach(Runnable::run);
         }
     }
 

@@ -1,8 +1,6 @@
 package org.trestle.feature.groups;
 
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -15,15 +13,14 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
- * Keeps the stored rosters in step with the groups. While the cluster has members of version 1.0.0, it copies the members of
- * each group with a shared roster into each other's rosters. Afterwards it removes the copies, and only reports the accounts
- * whose groups are too large together. Thread-safe; blocks.
+ * Removes the members of groups that version 1.0.0 has copied into stored rosters, and reports the accounts whose groups
+ * are too large together. Thread-safe; blocks.
  */
 public final class SharedRosterSync {
     private static final int MAX_LISTED_ACCOUNTS = 5;
 
     /** The state in which a roster was found to agree with the account's groups, or to have no room for their members. */
-    private record Checked(long rosterVersion, List<GroupSnapshot.Revision> groups, boolean isCopied, boolean fits) {}
+    private record Checked(long rosterVersion, List<GroupSnapshot.Revision> groups, boolean fits) {}
 
     private final Cluster cluster;
     private final SharedRosterStore rosters;
@@ -40,13 +37,9 @@ public final class SharedRosterSync {
     }
 
     /**
-     * Stores the groups of an LDAP directory, and then does the same as {@link #run}. During a rolling upgrade it does
-     * nothing, because some members do not know the tables of groups.
+     * Stores the groups of an LDAP directory, and then does the same as {@link #run}.
      */
     public int run(DirectoryGroups directory, BooleanSupplier timeIsUp, List<String> problems) throws ConsoleException {
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            return 0;
-        }
         synchronized (lock) {
             int rejected = directory.store(cluster, problems);
             int remaining = rejected > 0 ? rejected : run(timeIsUp);
@@ -67,7 +60,6 @@ public final class SharedRosterSync {
             checked.keySet().retainAll(snapshot.accounts());
             ChangeBatcher changes = new ChangeBatcher(cluster.tables());
             int remaining = 0;
-            boolean isCopied = cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS;
             for (String jid : snapshot.accounts()) {
                 BareJid account = BareJid.of(jid);
                 List<Group> groups = snapshot.groupsOf(jid).stream()
@@ -79,7 +71,6 @@ public final class SharedRosterSync {
                 Checked last = checked.get(jid);
                 if (last != null
                         && last.rosterVersion() == version
-                        && last.isCopied() == isCopied
                         && last.groups().equals(revisions)) {
                     continue;
                 }
@@ -89,16 +80,16 @@ public final class SharedRosterSync {
                 }
                 Change change;
                 try {
-                    change = rosters.plan(account, isCopied ? contacts(snapshot, jid, groups) : Map.of());
+                    change = rosters.removeCopies(account);
                 } catch (IllegalArgumentException overLimit) {
-                    checked.put(jid, new Checked(version, revisions, isCopied, false));
+                    checked.put(jid, new Checked(version, revisions, false));
                     continue;
                 }
                 if (change.ops().isEmpty()) {
                     int contacts = revisions.stream()
                             .mapToInt(GroupSnapshot.Revision::members)
                             .sum();
-                    checked.put(jid, new Checked(version, revisions, isCopied, contacts <= Group.MAX_SHARED_CONTACTS));
+                    checked.put(jid, new Checked(version, revisions, contacts <= Group.MAX_SHARED_CONTACTS));
                 } else {
                     checked.remove(jid);
                     changes.add(change);
@@ -125,25 +116,5 @@ public final class SharedRosterSync {
         return "the shared contacts do not fit into the rosters of "
                 + accounts.stream().limit(MAX_LISTED_ACCOUNTS).collect(Collectors.joining(", "))
                 + (more > 0 ? " and " + more + " more" : "");
-    }
-
-    private static Map<BareJid, SharedRosterStore.SharedContact> contacts(
-            GroupSnapshot snapshot, String account, List<Group> groups) {
-        Map<BareJid, SharedRosterStore.SharedContact> contacts = new LinkedHashMap<>();
-        for (Group group : groups) {
-            for (String member : snapshot.members(group.id())) {
-                if (!member.equals(account)) {
-                    List<String> labels = contacts.computeIfAbsent(
-                                    BareJid.of(member),
-                                    first -> new SharedRosterStore.SharedContact(
-                                            snapshot.displayName(member), new ArrayList<>(1)))
-                            .groups();
-                    if (!labels.contains(group.name())) {
-                        labels.add(group.name());
-                    }
-                }
-            }
-        }
-        return contacts;
     }
 }

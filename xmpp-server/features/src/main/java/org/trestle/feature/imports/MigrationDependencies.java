@@ -30,7 +30,7 @@ public record MigrationDependencies(
         SecureRandom random) {
 
     public AccountImportExport credentials() {
-        return accounts.transfer(cluster::level);
+        return accounts.transfer();
     }
 
     public RosterImportExport rosters() {

@@ -68,7 +68,7 @@ final class LdapAccountWriter {
 
     /** Creates an account for each of these LDAP users, and links it to the user's directory entry. */
     void create(List<LdapUser> users) throws ConsoleException {
-        AccountImportExport transfer = accounts.transfer(cluster::level);
+        AccountImportExport transfer = accounts.transfer();
         for (int start = 0; start < users.size(); start += AccountImportExport.MAX_BATCH_ACCOUNTS) {
             List<LdapUser> batch =
                     users.subList(start, Math.min(users.size(), start + AccountImportExport.MAX_BATCH_ACCOUNTS));

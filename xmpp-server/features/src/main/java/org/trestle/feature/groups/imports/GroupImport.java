@@ -33,7 +33,6 @@ public final class GroupImport {
     private final RoomImport rooms;
     private final MigrationReport report;
     private final boolean dryRun;
-    private final int maxRosterMembers;
     private final Executor executor = MigrationDependencies.pool(1);
     private final Set<String> importedNames = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
 
@@ -49,7 +48,6 @@ public final class GroupImport {
         this.rooms = rooms;
         this.report = report;
         this.dryRun = dryRun;
-        this.maxRosterMembers = Group.maxRosterMembers(services.cluster());
     }
 
     public void add(ImportedGroup imported) throws ConsoleException {
@@ -61,18 +59,13 @@ public final class GroupImport {
                 || (group != null && (group.directory() != null || !members.containsAll(groups.members(group))))) {
             throw new IllegalArgumentException("a group with other members already has this name");
         }
-        boolean sharedRoster = imported.sharedRoster() && members.size() <= maxRosterMembers;
         if (members.size() > Group.MAX_MEMBERS) {
             throw new IllegalArgumentException("a group has at most " + Group.MAX_MEMBERS + " members");
         }
-        if (sharedRoster != imported.sharedRoster()) {
-            report.skipped(
-                    "the shared roster of the group " + name,
-                    "it would have more than " + maxRosterMembers + " members");
-        }
         Map<BareJid, Affiliation> affiliations = affiliations(imported);
         if (!dryRun) {
-            Group stored = group == null ? await(groups.add(name, imported.description(), sharedRoster)) : group;
+            Group stored =
+                    group == null ? await(groups.add(name, imported.description(), imported.sharedRoster())) : group;
             await(groups.addMembers(stored, members));
             for (Map.Entry<BareJid, Affiliation> each : affiliations.entrySet()) {
                 await(transfer.affiliate(stored, each.getKey(), each.getValue(), executor));
