@@ -291,7 +291,7 @@ final class StreamDrainer {
 
     private void handOver(ClientSession session, Duration waited) {
         session.lifecycle().disconnectForDrain();
-        if (handover.canMoveDetached() && (shutdown != null || waited.compareTo(RESUME_GRACE) >= 0)) {
+        if (shutdown != null || waited.compareTo(RESUME_GRACE) >= 0) {
             handover.offer(session, waited.compareTo(ACK_TIMEOUT) > 0);
         }
     }
@@ -300,8 +300,7 @@ final class StreamDrainer {
         if (!cluster.serving()) {
             return true;
         }
-        int left = handover.orphanedCount()
-                + count(session -> session.isRestoring() || (session.isResumable() && handover.canMoveDetached()));
+        int left = handover.orphanedCount() + count(session -> session.isRestoring() || session.isResumable());
         if (timers.nanos() - shutdownDeadline >= 0) {
             LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
             return true;
@@ -323,12 +322,8 @@ final class StreamDrainer {
             if (!isActive()) {
                 return new DrainProgress(sessions.size(), components, null, false);
             }
-            // At an old cluster feature level, other nodes cannot adopt disconnected sessions. Such sessions stay here
-            // until this node stops and its standby takes them over, so they do not count as remaining work.
-            int leftToStandby =
-                    handover.isPossible() && !handover.canMoveDetached() ? count(ClientSession::isDetached) : 0;
             return new DrainProgress(
-                    Math.max(0, sessions.size() - leftToStandby) + handover.orphanedCount(),
+                    sessions.size() + handover.orphanedCount(),
                     components,
                     componentDrainer == null ? null : componentDrainer.moving(),
                     cluster.serving()

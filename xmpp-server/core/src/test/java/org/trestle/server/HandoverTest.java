@@ -16,8 +16,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -215,26 +213,6 @@ final class HandoverTest extends HandoverFixture {
         StreamError error = alice.ended();
         assertNotNull(error);
         assertEquals("other.example.com", error.host());
-    }
-
-    @Test
-    void inAClusterOfMixedReleasesTheStandbyTakesOverDetachedSessions() throws Exception {
-        byte[] level = Integer.toString(Cluster.LEVEL_DURABLE_STANDBY).getBytes(StandardCharsets.US_ASCII);
-        cluster.node(2)
-                .tables
-                .commit(Change.of()
-                        .delete("cluster", "reached-level")
-                        .put("cluster", "level/" + cluster.node(2).id, level)
-                        .build())
-                .toCompletableFuture()
-                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        String id = enabled(alice);
-        drain(0);
-        assertNull(alice.ended());
-        assertEquals(cluster.node(0).id, ofAlice().node());
-        bob.chat(alice.jid, "meanwhile");
-        loseNode(0);
-        resumed(alice, 2, id, 0, 0).expectMessage("meanwhile");
     }
 
     @Test

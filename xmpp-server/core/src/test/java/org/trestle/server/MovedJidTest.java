@@ -1,6 +1,6 @@
 package org.trestle.server;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -8,7 +8,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.protocol.stanza.StanzaError;
 
 /** A full JID is rebound on another node while stanzas are in flight to the previous session. */
 final class MovedJidTest {
@@ -34,8 +33,7 @@ final class MovedJidTest {
     }
 
     @Test
-    void anOvertakenStanzaIsBounced() throws Exception {
-        cluster.atLevel(1); // At later levels, archived messages travel through the log.
+    void anOvertakenMessageGetsADelayStampAndOvertakenPresenceIsDropped() throws Exception {
         Peer carol = cluster.node(0).client("carol", "c");
         cluster.node(1).client("bob", "b");
         cluster.node(1).jammed(true);
@@ -48,7 +46,7 @@ final class MovedJidTest {
         alice.chat(BOB, "second");
         bob.expectMessage("second");
         cluster.node(1).jammed(false);
-        alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, BOB.toString());
+        assertNotNull(bob.expectMessage("first").child("delay", "urn:xmpp:delay"));
         // All of Carol's stanzas were in flight, so they arrive late but in order.
         bob.expectMessage("from carol");
         carol.chat(BOB, "again");
@@ -56,10 +54,7 @@ final class MovedJidTest {
         alice.chat(BOB, "third");
         bob.expectMessage("third");
         alice.expectNothing();
-        assertEquals(
-                1.0,
-                cluster.node(2).counted("xmpp.route.dropped", "why", "overtaken"),
-                "overtaken presence is dropped");
+        bob.expectNothing();
     }
 
     @Test

@@ -251,14 +251,12 @@ final class NodeLossTest {
 
     @Test
     void aNodeThatWasDeclaredLostEndsItsStreams() throws Exception {
-        cluster.atLevel(1); // At later levels, the connections close without a stream error.
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bridge = cluster.node(0).component("cb1");
         cluster.declareLost(cluster.node(0));
-        StreamError error = alice.ended();
-        assertNotNull(error);
-        assertEquals(StreamError.Condition.SYSTEM_SHUTDOWN, error.condition());
+        assertNull(alice.ended(), "a client that may resume elsewhere gets no stream error");
         assertNotNull(bridge.ended());
+        cluster.settleAll();
         assertEquals(0, cluster.node(1).directory.size());
     }
 }

@@ -29,7 +29,7 @@ final class PresenceWithoutRosters implements Feature, PresenceRules {
     }
 
     @Override
-    public void broadcast(UserSession session, Presence presence, boolean initial, boolean toAccounts) {}
+    public void broadcast(UserSession session, Presence presence, boolean initial) {}
 
     @Override
     public List<BareJid> localSubscribers(BareJid account) {

@@ -147,7 +147,7 @@ final class SessionPoliciesTest {
 
     @Test
     void clientsAreRedirectedAndComponentsStay() throws Exception {
-        cluster.atLevel(1); // New clients are redirected only if no other node can take sessions.
+        cluster.withoutStandbys(); // New clients are redirected only if no other node can take sessions.
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(1).client("bob", "b");
         Peer bridge = cluster.node(0).component("cb1");

@@ -93,8 +93,7 @@ final class StreamErrorsTest {
     @BeforeEach
     void start() throws Exception {
         loops = NettyTransportSelector.group(2, "errors-test");
-        // A draining node redirects new clients only if no other node can take sessions.
-        cluster = new TestCluster(4).atLevel(1);
+        cluster = new TestCluster(4);
         StreamLimits usual = StreamLimits.DEFAULT;
         StreamLimits hasty = new StreamLimits(
                 usual.beforeAuthentication(),
@@ -260,6 +259,7 @@ final class StreamErrorsTest {
     }
 
     private Wire redirected() throws Exception {
+        cluster.withoutStandbys(); // A draining node redirects new clients only if no other node can take sessions.
         Wire wire = bound(LEAVING, "mallory");
         servers.get(LEAVING).drainClients("node3.trestle.test");
         kept(new Wire(clients(LEAVING))).send(OPEN).until("<see-other-host[^>]*>node3.trestle.test</see-other-host>");

@@ -1,5 +1,6 @@
 package org.trestle.server;
 
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -141,6 +142,22 @@ public final class TestCluster implements AutoCloseable {
                 "cluster", "level/" + node.id, Integer.toString(level).getBytes(StandardCharsets.US_ASCII)));
         await(node(0).tables.commit(change.build()));
         settle();
+        return this;
+    }
+
+    /** Makes every node refuse replicas, as when all nodes are draining. */
+    public TestCluster withoutStandbys() throws Exception {
+        for (Node node : nodes) {
+            await(node.standbys().setAcceptsReplicas(false));
+        }
+        settle();
+        return this;
+    }
+
+    /** Turns the archives on or off, as {@code xmpp archive on} and {@code off} do. */
+    public TestCluster archives(boolean on) throws Exception {
+        await(ClusterWideSetting.ARCHIVES_OFF.set(node(0).tables, on ? null : true));
+        settleAll();
         return this;
     }
 
@@ -402,7 +419,7 @@ public final class TestCluster implements AutoCloseable {
             settle();
         }
 
-        /** The same as {@link #startNewEpoch} at feature level 5, where a fenced node keeps its sessions. */
+        /** The same as {@link #startNewEpoch}, but for a fenced node that keeps its sessions. */
         void recover() throws Exception {
             new MemberCommandSubmitter(() -> end)
                     .recovered(member)

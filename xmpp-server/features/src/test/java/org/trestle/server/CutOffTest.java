@@ -1,10 +1,10 @@
 package org.trestle.server;
 
-import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -153,12 +153,14 @@ final class CutOffTest {
         alice.expectNothing();
         lose(2);
 
-        assertEquals(List.of("lost"), bodies(cluster.node(1).client("bob", "later").available(0), 1));
+        assertEquals(
+                List.of("lost"), bodies(cluster.node(1).client("bob", "later").available(0), 1));
     }
 
     @Test
     void requestsToClientsAreBouncedAndComponentStanzasAreResent() throws Exception {
-        cluster.atLevel(1); // At later levels, archived messages travel through the log.
+        // An archived message would wait, with all later stanzas, until the direct ones are confirmed or returned.
+        cluster.archives(false);
         Peer bob = cluster.node(2).client("bob", "b").available(0);
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(2).component("cb1");

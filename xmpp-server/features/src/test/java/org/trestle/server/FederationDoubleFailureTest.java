@@ -13,7 +13,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.server.FederatedNetwork.Site;
@@ -311,9 +310,8 @@ final class FederationDoubleFailureTest {
     }
 
     @Test
-    void stanzasInFlightToTheFormerOwnerGoFirstInAClusterWithOlderMembers() throws Exception {
+    void stanzasInFlightToTheFormerOwnerGoFirst() throws Exception {
         start(3);
-        a.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_STORE_AND_QUOTAS);
         a.cluster.node(0).jammed(true);
         send();
         alice.send(PING).until("id=.local.");

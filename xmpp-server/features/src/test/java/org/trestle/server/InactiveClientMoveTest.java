@@ -1,19 +1,19 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.stanza.Presence;
 
 /** The presence that waits for an inactive client (XEP-0352) moves with its session. */
 final class InactiveClientMoveTest extends PictureFixture {
-    @ParameterizedTest(name = "node lost: {0}, level {1}")
-    @CsvSource({"false, 8", "true, 8", "true, 7"})
-    void aClientThatResumesElsewhereGetsTheDeferredPresence(boolean isNodeLost, int level) throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = level);
+    @ParameterizedTest(name = "node lost: {0}")
+    @ValueSource(booleans = {false, true})
+    void aClientThatResumesElsewhereGetsTheDeferredPresence(boolean isNodeLost) throws Exception {
         String id = enabled(alice);
         subscribe(alice, bob);
         status(alice, "here");
@@ -26,8 +26,7 @@ final class InactiveClientMoveTest extends PictureFixture {
         Peer stranger = cluster.node(2).client("carol", "c");
         send(stranger, presence(Presence.Type.AVAILABLE, alice.jid, "directed"));
         pass(35);
-        assertEquals(
-                level == 8, available(alice).containsKey(bob.jid), "an older standby cannot keep deferred presence");
+        assertTrue(available(alice).containsKey(bob.jid), "the departure is deferred");
         if (isNodeLost) {
             loseNode(0);
         }

@@ -3,16 +3,14 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 import org.trestle.protocol.stanza.Presence;
 
-/** The devices of one account end with each other's current presence, at both of the newest feature levels. */
+/** The devices of one account end with each other's current presence. */
 final class OwnResourcesPresenceTest extends PictureFixture {
     private Peer desk;
 
-    private void connectDesk(int level) throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = level);
+    private void connectDesk() throws Exception {
         desk = cluster.node(1).client("alice", "desk");
         status(alice, "first");
     }
@@ -24,10 +22,9 @@ final class OwnResourcesPresenceTest extends PictureFixture {
         received(desk);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {7, 8})
-    void aChangeOnANodeThatDoesNotKnowTheOtherDeviceAsAvailableArrivesOnce(int level) throws Exception {
-        connectDesk(level);
+    @Test
+    void aChangeOnANodeThatDoesNotKnowTheOtherDeviceAsAvailableArrivesOnce() throws Exception {
+        connectDesk();
         cluster.log().lag(cluster.node(0).self(), true);
         status(desk, "desk");
         pass(5);
@@ -42,20 +39,18 @@ final class OwnResourcesPresenceTest extends PictureFixture {
                         .count());
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {7, 8})
-    void aDeviceThatIsUnavailableGetsNoPresenceWhoseEndItWouldMiss(int level) throws Exception {
-        connectDesk(level);
+    @Test
+    void aDeviceThatIsUnavailableGetsNoPresenceWhoseEndItWouldMiss() throws Exception {
+        connectDesk();
         routeLateCopy();
         send(alice, presence(Presence.Type.UNAVAILABLE, null, "gone"));
         status(desk, "desk");
         awaitAvailable(desk, Map.of());
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {7, 8})
-    void aLateCopyDoesNotReplaceTheCurrentPresence(int level) throws Exception {
-        connectDesk(level);
+    @Test
+    void aLateCopyDoesNotReplaceTheCurrentPresence() throws Exception {
+        connectDesk();
         status(desk, "desk");
         status(alice, "second");
         awaitAvailable(desk, Map.of(alice.jid, "second"));
@@ -63,10 +58,9 @@ final class OwnResourcesPresenceTest extends PictureFixture {
         assertEquals(Map.of(alice.jid, "second"), available(desk));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {7, 8})
-    void presenceThatIsTooLargeForTheCacheArrivesAndEnds(int level) throws Exception {
-        connectDesk(level);
+    @Test
+    void presenceThatIsTooLargeForTheCacheArrivesAndEnds() throws Exception {
+        connectDesk();
         String large = "x".repeat(10_000);
         status(alice, large);
         status(desk, "desk");

@@ -13,7 +13,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
@@ -188,21 +187,6 @@ final class ResendingHabitsTest extends ArchiveFixture {
             Path.ARCHIVED.send(resumed(alice, 2, id, 0, 0), "a", "");
             expect(bob, "a");
         }
-    }
-
-    @Test
-    void aSessionFromBeforeTheUpgradeStartsItsJournal() throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_READ_CONDITIONS);
-        String id = enabled(alice);
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_FENCED_DELIVERY);
-        cluster.node(0).barriersBlocked = true;
-        Path.DIRECT.send(alice, "ab", "");
-        expect(bob, "ab");
-        loseNode(0);
-
-        Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "bxy", "");
-
-        expect(bob, "xy");
     }
 
     private static void expect(Peer recipient, String letters) throws Exception {

@@ -10,8 +10,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.server.FederatedNetwork.Site;
 
 /** Tests another server that resumes its stream, and resends all of its unacknowledged stanzas, some of them or none. */
@@ -110,26 +108,6 @@ final class ResumedServerStreamTest {
         resume(1, 1);
         send(ROOM + "/bob", "chat", "one", "two");
         expect("two");
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aStreamFromBeforeAnUpgradeRepeatsNothing(boolean isUpgraded) throws Exception {
-        a.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_FENCED_DELIVERY - 1);
-        connect();
-        a.cluster.node(0).barriersBlocked = true;
-        send(BOB, "headline", "one");
-        expect("one");
-        if (isUpgraded) {
-            a.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_FENCED_DELIVERY);
-        }
-        send(BOB, "headline", "two");
-        expect("two");
-        a.lose(0);
-
-        resume(2, 0);
-        send(BOB, "headline", "one", "two", "three");
-        expect("three");
     }
 
     @Test

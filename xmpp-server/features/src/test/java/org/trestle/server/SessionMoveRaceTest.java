@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
@@ -224,33 +223,6 @@ final class SessionMoveRaceTest extends ArchiveFixture {
                         .get("session-has")
                         .apply(session)
                         .handle((answer, stillMoving) -> stillMoving == null && answer[0] == 1)));
-    }
-
-    @Test
-    void aPresenceThatIsResentLateDoesNotReplaceTheCurrentOne() throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_CONNECTORS_AND_GRANTS);
-        Peer device = device(bob, 2, "other", 0, false);
-        String deviceId = enabled(device);
-        String id = enabled(bob);
-        TestCluster.Node previous = cluster.node(1);
-        previous.keepsDeliveredFrames = true;
-        bob.available(1);
-        cluster.settleAll();
-        previous.keepsDeliveredFrames = false;
-        Peer watcher = newConnection();
-        Peer sender = newConnection();
-        assertInstanceOf(ResumeResult.Resumed.class, device.resume(cluster.node(0), watcher, deviceId, 0));
-        assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(0), sender, id, 1));
-        cluster.settleAll();
-        sender.drained(); // The two devices have exchanged their presence after moving.
-        sender.available(2);
-        cluster.settleAll();
-        watcher.drained();
-
-        previous.lanes.get(0).execute(() -> previous.onReturned(cluster.node(2).id));
-        cluster.settleAll();
-        assertEquals(0, watcher.drained());
-        previous.releaseUnacknowledged();
     }
 
     @Test

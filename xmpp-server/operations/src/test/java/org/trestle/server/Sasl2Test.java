@@ -31,7 +31,6 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.base.crypto.Hmac;
-import org.trestle.cluster.api.Cluster;
 
 /** Replays the logins of Conversations and Monal, with SASL2, Bind 2 and FAST, against two complete servers. */
 @Tag("slow")
@@ -81,16 +80,10 @@ final class Sasl2Test extends WebServers {
     }
 
     @Test
-    void isOfferedOnlyWhenEveryMemberSupportsIt() throws Exception {
-        cluster.atLevel(1);
-        try (Wire early = new Wire(clients(0))) {
-            assertFalse(early.send(OPEN).until(FEATURES).group().contains("urn:xmpp:sasl:2"));
-            early.send(plain(BIND)).until("<stream:error><not-authorized");
-        }
-        cluster.atLevel(Cluster.CURRENT_LEVEL);
-        try (Wire late = new Wire(clients(0))) {
+    void isOfferedWithItsInlineFeatures() throws Exception {
+        try (Wire client = new Wire(clients(0))) {
             assertContains(
-                    late.send(OPEN).until(FEATURES).group(),
+                    client.send(OPEN).until(FEATURES).group(),
                     "<authentication xmlns='urn:xmpp:sasl:2'><mechanism>SCRAM-SHA-512",
                     "<sm xmlns='urn:xmpp:sm:3'/>",
                     "var='urn:xmpp:carbons:2'",

@@ -181,7 +181,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         }
         LeaseRequest request = stream.leaseRequest();
         String session = ConnectorSessions.sessionOf(domain, id);
-        if (request == null || !(leases.isEnabled() || request.isRenewal())) {
+        if (request == null) {
             return isExcluded(stream, domain, session)
                     ? refused(
                             StreamError.Condition.RESOURCE_CONSTRAINT,
@@ -272,9 +272,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private String newConnectionId(XmppStream stream, @Nullable ConnectorHandshake connector) {
         byte[] bytes = new byte[8];
         random.nextBytes(bytes);
-        // A member of an earlier release would remove the occupants of a link's session from their rooms.
-        String link =
-                connector != null && cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS ? connector.link() : "";
+        String link = connector != null ? connector.link() : "";
         return cluster.self() + "." + HexFormat.of().formatHex(bytes)
                 + (stream.isFromConnector() ? ConnectorSessions.connectionIdSuffix(link) : "");
     }

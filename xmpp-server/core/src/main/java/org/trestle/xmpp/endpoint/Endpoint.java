@@ -255,11 +255,6 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     /** Called before a stanza is written or deferred. The endpoint may deliver other stanzas ahead of it. */
     protected void beforeDelivery(Stanza stanza) {}
 
-    /** Returns whether the {@link CsiQueue} may take a stanza. */
-    protected boolean mayDefer(Stanza stanza) {
-        return true;
-    }
-
     /** Called when the {@link CsiQueue} has queued or discarded a stanza. */
     protected void onDeferred(Stanza stanza, StanzaOrigin origin) {}
 

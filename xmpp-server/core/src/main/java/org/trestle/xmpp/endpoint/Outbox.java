@@ -84,7 +84,7 @@ public final class Outbox {
         endpoint.beforeDelivery(stanza);
         CsiQueue deferred = queue;
         if (deferred != null) {
-            if (!admission.isUnderPressure() && endpoint.mayDefer(stanza) && deferred.defer(stanza)) {
+            if (!admission.isUnderPressure() && deferred.defer(stanza)) {
                 endpoint.onDeferred(stanza, origin);
                 endpoint.stateChanged();
                 return Delivery.ACCEPTED;

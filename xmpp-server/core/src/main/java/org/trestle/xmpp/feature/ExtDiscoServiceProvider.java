@@ -83,7 +83,7 @@ public interface ExtDiscoServiceProvider {
      * Issues new credentials for each service. Services that can check it end them when the session's login is revoked.
      *
      * @param loginReference identifies that login, as {@link FeatureServices#loginReference} does; or empty
-     * @param payer decides which share of a relay the credentials may use; see {@link FeatureServices#relayPayer}
+     * @param payer decides which share of a relay the credentials may use; see {@link FeatureServices#principalOf}
      */
     default Logins logins(String name, String loginReference, Principal payer) {
         Login all = login(name);

@@ -97,21 +97,10 @@ public record FeatureServices(
 
     /**
      * Returns the {@linkplain CredentialRevocations#reference reference} to the login of a session, or an empty
-     * text if the address belongs to no account. It is also empty below feature level 6, where some relays would take it
-     * for a part of the user's name.
+     * text if the address belongs to no account.
      */
     public String loginReference(Jid address) {
-        return cluster.level() < Cluster.LEVEL_VERIFIED_DATA
-                ? ""
-                : accounts.revocations().reference(address.bare().toString(), currentCredential(address));
-    }
-
-    /**
-     * Returns the principal whose share of a relay this address uses. Below feature level 8 that is the server, because some
-     * relays would refuse credentials that name a share.
-     */
-    public Principal relayPayer(Jid address) {
-        return cluster.level() < Cluster.LEVEL_READ_CONDITIONS ? Principal.SERVER : principalOf(address);
+        return accounts.revocations().reference(address.bare().toString(), currentCredential(address));
     }
 
     private LoginCredential currentCredential(Jid address) {

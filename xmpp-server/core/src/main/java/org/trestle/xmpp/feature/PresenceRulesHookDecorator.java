@@ -39,8 +39,8 @@ record PresenceRulesHookDecorator(
     }
 
     @Override
-    public void broadcast(UserSession session, Presence presence, boolean initial, boolean toAccounts) {
-        rules.broadcast(session, presence, initial, toAccounts);
+    public void broadcast(UserSession session, Presence presence, boolean initial) {
+        rules.broadcast(session, presence, initial);
         if (presence.type() == Presence.Type.AVAILABLE) {
             listeners.forEach(listener -> listener.accept(session));
         }

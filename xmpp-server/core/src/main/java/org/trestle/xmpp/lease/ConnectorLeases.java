@@ -76,11 +76,6 @@ public final class ConnectorLeases {
         this.timers = timers;
     }
 
-    /** Returns whether all members know leases. */
-    public boolean isEnabled() {
-        return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
-    }
-
     /** Returns whether all members know a lease's {@link Pairing}, and let its holder yield. */
     public boolean supportsPairing() {
         return cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER;
@@ -273,7 +268,7 @@ public final class ConnectorLeases {
     }
 
     /**
-     * Records the state of the holder's program, unless another link holds the lease. Requires feature level 9.
+     * Records the state of the holder's program, unless another link holds the lease.
      *
      * @param pings null if the connector does not know that
      */

@@ -82,7 +82,6 @@ public record Lease(
         CLOSED,
         UNREACHABLE,
         SWITCHED,
-        /** Requires feature level 9. */
         UNRESPONSIVE
     }
 

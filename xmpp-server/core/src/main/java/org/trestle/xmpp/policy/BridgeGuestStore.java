@@ -23,11 +23,8 @@ public record BridgeGuestStore(Cluster cluster) {
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "guest-bridge";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /** Records the source, unless a member does not know the table yet. */
+    /** Records the source of a guest. */
     public CompletionStage<?> add(String guest, String source) {
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            return CompletableFuture.completedFuture(null);
-        }
         return cluster.tables()
                 .commit(Change.of()
                         .put(TABLE, guest, FORMAT.write(out -> out.writeUTF(source)))

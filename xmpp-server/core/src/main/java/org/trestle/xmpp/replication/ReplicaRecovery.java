@@ -71,7 +71,7 @@ final class ReplicaRecovery {
 
     private void round() {
         missing.values().removeIf(session -> !isUnchanged(session));
-        if (cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS || !budget.admits(0, Priority.ANONYMOUS)) {
+        if (!budget.admits(0, Priority.ANONYMOUS)) {
             return;
         }
         Map<NodeId, List<Binding>> byNode = new HashMap<>();

@@ -42,10 +42,10 @@ final class ReplicaStore implements SessionReplicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
-    /** A snapshot that is followed by the session's journal. It requires feature level 9. */
+    /** A snapshot that is followed by the session's journal. */
     static final int JOURNALED_SNAPSHOT = 22;
 
-    /** The record of a stanza for a session that is still being restored. It requires feature level 6. */
+    /** The record of a stanza for a session that is still being restored. */
     static final int BUFFERED = 17;
 
     /** A replica is removed when two cleanups in a row find it unused. Frames and moves that are in flight take less time. */
@@ -414,7 +414,7 @@ final class ReplicaStore implements SessionReplicas {
             outdated.add(session); // The replica is from before the session was restored here.
         }
         SessionMove move = expected.moveTo(session, before.node());
-        if (move == null || cluster.level() < Cluster.LEVEL_VERIFIED_DATA || hasSnapshotAfter(session, move.index())) {
+        if (move == null || hasSnapshotAfter(session, move.index())) {
             return;
         }
         SessionReplica collected = expected.remove(session);

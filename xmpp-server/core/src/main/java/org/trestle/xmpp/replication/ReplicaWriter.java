@@ -119,7 +119,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     /** A connector needs no journal, because it resends every stanza at its position. */
     private boolean startJournal() {
         return stream.inbound().journal() == null
-                && replicator.replicatesJournals()
+                && replicator.supportsFailover()
                 && !(session.stream() instanceof DisconnectedPlaceholderStream)
                 && session.stream().leaseRequest() == null
                 && stream.inbound().startJournal();
@@ -350,13 +350,8 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     @Override
-    public boolean keepsDeferredPresence() {
-        return !session.isResumable() || replicator.replicatesDeferredPresence();
-    }
-
-    @Override
     public void presenceDeferred(Stanza presence, StanzaOrigin origin) {
-        if (isWriting() && replicator.replicatesDeferredPresence()) {
+        if (isWriting()) {
             hasDeferredPresence = true;
             SessionReplica.writeDeferred(replicator.nextRecord(session), origin, presence);
         }

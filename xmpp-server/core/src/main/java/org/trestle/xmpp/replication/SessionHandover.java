@@ -38,9 +38,8 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  * nodes that are doing so. The draining node asks a peer, which moves the session exactly as it would for a resuming
  * client. Thread-safe.
  *
- * <p>A client may resume at a third node at the same moment. Resolving that race requires a conditional move in the
- * directory, which is available from feature level 5. Below that level, detached sessions stay where they are, and the
- * standby takes them over when this node stops.
+ * <p>A client may resume at a third node at the same moment. The conditional move in the directory
+ * resolves that race.
  */
 public final class SessionHandover {
     private static final Logger LOG = LoggerFactory.getLogger(SessionHandover.class);
@@ -149,11 +148,6 @@ public final class SessionHandover {
         return context.replication().hasStandby();
     }
 
-    /** Returns whether the cluster's feature level lets another node adopt a session that has no client connection. */
-    public boolean canMoveDetached() {
-        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
-    }
-
     /**
      * Asks a peer to adopt a detached session, unless too many requests are in flight. The caller retries for as long
      * as the session remains on this node.
@@ -188,13 +182,13 @@ public final class SessionHandover {
     public void step() {
         for (Binding buffered : replicator.router().bufferedRecipients()) {
             Binding now = cluster.directory().binding(buffered.account(), buffered.resource());
-            if (now != null && now.waiting() && canMoveDetached()) {
+            if (now != null && now.waiting()) {
                 orphaned.put(now.session(), now);
             }
         }
         orphaned.values().removeIf(binding -> !isUnchanged(binding));
         for (Binding binding : orphaned.values()) {
-            if (canMoveDetached() && inFlight.size() < MAX_IN_FLIGHT && inFlight.add(binding.session())) {
+            if (inFlight.size() < MAX_IN_FLIGHT && inFlight.add(binding.session())) {
                 request(binding);
             }
         }

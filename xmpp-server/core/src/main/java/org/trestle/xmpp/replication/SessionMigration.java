@@ -249,12 +249,7 @@ final class SessionMigration implements RemoteResumption {
         }
         replicator.loggedJournals().complete(session, replica);
         SessionReplicaConverter.restore(
-                session,
-                replica,
-                binding,
-                staysDetached ? null : acknowledged,
-                sessions.sessionContext(),
-                cluster.level());
+                session, replica, binding, staysDetached ? null : acknowledged, sessions.sessionContext());
         if (session.isSuperseded()) {
             session.lifecycle().dropConnection();
             // This node was fenced while the session was moving here. Keep the session, and let the client retry.

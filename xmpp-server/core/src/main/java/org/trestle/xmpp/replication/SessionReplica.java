@@ -47,14 +47,14 @@ final class SessionReplica {
      */
     private static final int REMOVED = 16;
 
-    // The records of presence that waits for an inactive client. They require feature level 8.
+    // The records of presence that waits for an inactive client.
     private static final int DEFERRED = 20;
     private static final int DEFERRED_SENT = 21;
 
-    /** The record of an entry of the {@link InboundJournal}. It requires feature level 9. */
+    /** The record of an entry of the {@link InboundJournal}. */
     private static final int RECEIVED = 23;
 
-    /** The record of one changed attribute. It requires feature level 9. */
+    /** The record of one changed attribute. */
     private static final int ATTRIBUTE = 30;
 
     // Estimates of the heap overhead of Java objects, in addition to the data: per replica, per queued stanza and per

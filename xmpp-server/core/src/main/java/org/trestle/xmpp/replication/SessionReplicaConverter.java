@@ -5,7 +5,6 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.SessionAttribute;
@@ -70,15 +69,13 @@ final class SessionReplicaConverter {
      *
      * @param binding the session's directory entry after the move
      * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
-     * @param level the cluster's feature level
      */
     static void restore(
             ClientSession session,
             SessionReplica replica,
             Binding binding,
             @Nullable Integer acknowledged,
-            SessionContext context,
-            int level) {
+            SessionContext context) {
         SessionState state = replica.state();
         Set<String> entries = new HashSet<>(state.attributes());
         session.query(ResumableStream.resumedQuery(SessionUrlParameterCodec.remove(entries), session.query()));
@@ -98,10 +95,7 @@ final class SessionReplicaConverter {
                         replica.acknowledged(),
                         replica.unacknowledged(),
                         context.endpoint().timers().now());
-        // An earlier release would pass the count on without ever forgetting it.
-        if (clientCount != null || level >= Cluster.LEVEL_VERIFIED_DATA) {
-            ReplicatedSentCount.remember(session, replicated);
-        }
+        ReplicatedSentCount.remember(session, replicated);
         if (clientCount != null) {
             ReplicatedSentCount.apply(session, clientCount);
         }

@@ -186,7 +186,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                     .orElse(null);
             standby = next;
         }
-        failoverPossible = next != null || (failoverPossible && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS);
+        failoverPossible = next != null || failoverPossible;
         if (next != null && retiring != null) {
             // A rebalance holds the selector's lock, which the apply thread needs, so it must not start a commit.
             cluster.bus().loop().execute(() -> {
@@ -442,7 +442,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     @Override
     public boolean supportsFailover() {
         // Sessions also move to and from a node that has never had a standby, because its only peer is draining.
-        return failoverPossible || (hasPeers && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS);
+        return failoverPossible || hasPeers;
     }
 
     /**
@@ -497,17 +497,9 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return batcher(session.loop()).isAheadOfStandby();
     }
 
-    boolean replicatesJournals() {
-        return supportsFailover() && cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
-    }
-
-    boolean replicatesDeferredPresence() {
-        return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
-    }
-
     /** Replicates a stanza for a session that has no state yet. Runs on the session's event loop. */
     void replicateBuffered(ClientSession session, BufferedStanzaRecord record) {
-        if (hasStandby() && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+        if (hasStandby()) {
             record.write(nextRecord(session).writeByte(ReplicaStore.BUFFERED));
         }
     }
@@ -597,7 +589,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         CompletionStage<byte[]> answer;
         if (node.equals(cluster.self())) {
             answer = store.handovers().fetch(move);
-        } else if (isReplica && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+        } else if (isReplica) {
             // Only replicas are fetched in batches. A live session may take long to hand over, and would delay the
             // others.
             answer = batches.fetch(node, move).exceptionallyCompose(omitted -> attempt(node, move, MAX_FETCH_ATTEMPTS));

@@ -8,7 +8,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
@@ -125,10 +124,7 @@ public final class Router implements StanzaRouter {
         restrictions =
                 new OriginatorRestrictions(domainClassifier, dependencies.priorities(), dependencies.delivery(), hooks);
         meters = new RouteMeters(dependencies.registry());
-        bounces = new StanzaBouncer(
-                reply -> dispatch(reply, null),
-                () -> dependencies.cluster().level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS,
-                meters);
+        bounces = new StanzaBouncer(reply -> dispatch(reply, null), meters);
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
         presenceTracker = new PresenceTracker(
                 dependencies,
@@ -382,10 +378,8 @@ public final class Router implements StanzaRouter {
         }
     }
 
-    /** A member of an earlier release would take the sequence ID of a component's presence for the ID of a session. */
     private boolean isNumberedPresence(Stanza stanza) {
         return stanza instanceof Presence
-                && dependencies.cluster().level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS
                 && isLocalDomain(Envelope.recipient(stanza).domain());
     }
 

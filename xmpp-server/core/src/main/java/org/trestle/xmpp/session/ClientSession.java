@@ -456,11 +456,6 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     @Override
-    protected boolean mayDefer(Stanza stanza) {
-        return !(stanza instanceof Presence) || manager.replication().keepsDeferredPresence();
-    }
-
-    @Override
     protected void onDeferred(Stanza stanza, StanzaOrigin origin) {
         if (stanza instanceof Presence) {
             manager.replication().presenceDeferred(stanza, origin);

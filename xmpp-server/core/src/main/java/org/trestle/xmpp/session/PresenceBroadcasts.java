@@ -10,14 +10,6 @@ import org.trestle.protocol.stanza.Presence;
  * it. The methods run on the event loop of their session.
  */
 public interface PresenceBroadcasts {
-    /**
-     * Returns whether all members of the cluster support this exchange. Until they do, presence and probes are routed to
-     * each contact.
-     */
-    boolean isEnabled();
-
-    /** Returns whether all members pass a broadcast to the account's other resources. Until they do, it is also routed to each. */
-    boolean reachesOwnResources();
 
     /** Returns whether an address belongs to a component, which need not be connected. */
     boolean isComponent(Jid address);

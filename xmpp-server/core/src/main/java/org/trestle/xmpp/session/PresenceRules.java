@@ -9,14 +9,13 @@ import org.trestle.protocol.stanza.Presence;
 public interface PresenceRules {
 
     /**
-     * Sends broadcast presence to the account's subscribers (RFC 6121 4.2.2, 4.4.2, 4.5.2). Called on the session's
-     * event loop after the presence has taken effect and was sent to the account's own resources.
+     * Sends broadcast presence to the subscribers that are not local accounts (RFC 6121 4.2.2, 4.4.2, 4.5.2). Called on the
+     * session's event loop after the presence has taken effect and was sent to the account's own resources.
      *
      * @param presence available or unavailable presence from the session's full JID
      * @param initial whether the session was not available before
-     * @param toAccounts whether to include the contacts that are local accounts; see {@link PresenceBroadcasts#isEnabled}
      */
-    void broadcast(UserSession session, Presence presence, boolean initial, boolean toAccounts);
+    void broadcast(UserSession session, Presence presence, boolean initial);
 
     /** Returns the local accounts that are subscribed to the presence of the account. Thread-safe. */
     List<BareJid> localSubscribers(BareJid account);

@@ -312,30 +312,10 @@ public final class SessionPresence {
         }
     }
 
-    /** Routes a broadcast to the account's other resources, whose nodes may run an earlier release. */
-    private void routeToOtherResources(Presence sent, boolean probes) {
-        FullJid jid = session.address();
-        for (Binding binding : sessions.available(jid)) {
-            if (!binding.resource().equals(jid.resource())) {
-                FullJid resource = jid.bareJid().withResource(binding.resource());
-                session.context().router().route(sent.withTo(resource), session);
-                if (probes) {
-                    session.context().router().refreshPresence(resource, jid);
-                }
-            }
-        }
-    }
-
     private void broadcastToContacts(Presence sent, boolean initial, boolean mayBeRepeated) {
         PresenceBroadcasts broadcasts = session.sessionContext().broadcasts();
-        boolean isEnabled = broadcasts.isEnabled();
-        if (isEnabled) {
-            broadcasts.broadcast(session, sent);
-        }
-        if (!broadcasts.reachesOwnResources()) {
-            routeToOtherResources(sent, initial && !isEnabled);
-        }
-        session.sessionContext().rules().broadcast(session, sent, initial || mayBeRepeated, !isEnabled);
+        broadcasts.broadcast(session, sent);
+        session.sessionContext().rules().broadcast(session, sent, initial || mayBeRepeated);
         if (last == null) {
             broadcasts.unwatch(session);
         } else if (initial) {

@@ -24,7 +24,7 @@ public interface SessionReplication {
     void stateChanged();
 
     /** Replicates one {@link SessionAttributes#putText} without the rest of the state. The record waits for the next
-     * frame, but precedes any later count of handled stanzas. Requires feature level 9. */
+     * frame, but precedes any later count of handled stanzas. */
     void attributeChanged(String name, @Nullable String text);
 
     /** Runs a task once the standby has acknowledged all records written so far, or this node continues without it. */
@@ -39,9 +39,6 @@ public interface SessionReplication {
 
     /** Replicates that the client has received available or unavailable presence from a sender. */
     void presenceReceived(boolean available, Jid sender, String senderSession);
-
-    /** Returns whether presence that is deferred for an inactive client lasts as long as the session. */
-    boolean keepsDeferredPresence();
 
     /** Replicates presence that is deferred for an inactive client. It replaces the deferred presence of the same sender. */
     void presenceDeferred(Stanza presence, StanzaOrigin origin);

@@ -54,7 +54,6 @@ public final class ResumeHandler implements SessionResumer {
         if (request != null
                 && binding != null
                 && binding.account().equals(account.toString())
-                && leases.isEnabled()
                 && sessions.priorityOf(account) == Priority.RESERVED) {
             String address = ConnectorLeases.addressOf(binding);
             if (leases.of(address).wasHeldBy(binding.session())) {

@@ -47,7 +47,6 @@ public final class JitsiServiceContext {
         return installations;
     }
 
-
     public Tables tables() {
         return context.services().cluster().tables();
     }
@@ -88,7 +87,7 @@ public final class JitsiServiceContext {
     }
 
     public Principal relayPayer(Jid participant) {
-        return context.services().relayPayer(participant);
+        return context.services().principalOf(participant);
     }
 
     /**

@@ -11,7 +11,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
 import org.trestle.protocol.jid.BareJid;
@@ -133,7 +132,7 @@ final class RosterNotifier {
     /** Returns whether the log entry that is being applied has changed the roster of a local contact too. */
     private boolean isNotifiedByOwnRoster(Jid contact, long version) {
         Row row = services.cluster().tables().get(RosterStore.TABLE, contact.toString());
-        return row != null && row.version() >= version && services.cluster().level() >= Cluster.LEVEL_READ_CONDITIONS;
+        return row != null && row.version() >= version;
     }
 
     /** Sends a session that has moved here what it may have missed. If its roster has changed, that includes every item. */
@@ -351,14 +350,12 @@ final class RosterNotifier {
     }
 
     private void updateContactPresence(UserSession session, Difference difference) {
-        if (services.cluster().level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            difference.changes.stream()
-                    .filter(change -> change.lostTo() && isLocal(change.contact()))
-                    .forEach(change -> session.presenceState().contactRemoved((BareJid) change.contact()));
-            difference.watched.stream()
-                    .filter(this::isLocal)
-                    .forEach(contact -> session.presenceState().contactAdded((BareJid) contact));
-        }
+        difference.changes.stream()
+                .filter(change -> change.lostTo() && isLocal(change.contact()))
+                .forEach(change -> session.presenceState().contactRemoved((BareJid) change.contact()));
+        difference.watched.stream()
+                .filter(this::isLocal)
+                .forEach(contact -> session.presenceState().contactAdded((BareJid) contact));
     }
 
     private void sendUnavailable(UserSession session, Jid contact) {
@@ -380,11 +377,10 @@ final class RosterNotifier {
 
     /**
      * Returns whether a new subscriber gets its first presence from {@link #afterApproval}. An approval for a component
-     * or another server is routed only after its commit, so presence that is sent from the log would overtake it. Nodes
-     * of older releases never call that method.
+     * or another server is routed only after its commit, so presence that is sent from the log would overtake it.
      */
     private boolean isAnnouncedAfterApproval(Jid contact) {
-        return !isLocal(contact) && services.cluster().level() >= Cluster.LEVEL_VERIFIED_DATA;
+        return !isLocal(contact);
     }
 
     /**

@@ -144,12 +144,12 @@ final class SubscriptionRules implements PresenceRules {
      * subscription requests (3.1.2, 3.1.3).
      */
     @Override
-    public void broadcast(UserSession session, Presence presence, boolean initial, boolean toAccounts) {
+    public void broadcast(UserSession session, Presence presence, boolean initial) {
         BareJid account = session.address().bareJid();
         boolean begins = initial && presence.type() == Presence.Type.AVAILABLE;
         for (Contact contact : rosters.of(account).roster().contacts()) {
             SubscriptionState state = contact.state();
-            boolean isRouted = toAccounts || !isAccount(contact.jid());
+            boolean isRouted = !isAccount(contact.jid());
             if (state.from() && isRouted) {
                 router.route(presence.withTo(contact.jid()), session);
             }

@@ -292,9 +292,7 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         if (found.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
-                    name + " has no standby instance; "
-                            + (leases.isEnabled() ? "start one behind a connector of its own" : "upgrade all nodes")
-                            + " first");
+                    name + " has no standby instance; start one behind a connector of its own first");
         }
         if (found.size() > 1) {
             throw new ConsoleException(name + " is ambiguous; name one of: " + String.join(", ", found));

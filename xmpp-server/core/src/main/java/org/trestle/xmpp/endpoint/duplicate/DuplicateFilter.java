@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint.duplicate;
 import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
@@ -198,7 +199,7 @@ public final class DuplicateFilter {
                 writeDetail(out, BLOCK, numbers.block(i));
             }
             writeDetail(out, numbers.presumesReceived() ? PRESUMED_RANGE : FORGOTTEN_RANGE, numbers.forgottenRange());
-            new DuplicateFilterEntry(Kind.SENDER, sender, numbers.highest(), windowOf(numbers)).write(out);
+            new DuplicateFilterEntry(Kind.SENDER, sender, numbers.highest(), 0).write(out);
         });
         inherited.forEach((sender, highest) -> new DuplicateFilterEntry(Kind.INHERITED, sender, highest, 0).write(out));
         if (evicted.size() > 0) {
@@ -230,7 +231,7 @@ public final class DuplicateFilter {
             } else if (entry.kind() == Kind.INHERITED) {
                 filter.inherit(Map.of(sender, first));
             } else if (entry.kind() == Kind.SENDER) {
-                filter.put(sender, exact == null ? fromWindow(sender, first, second) : exact);
+                filter.put(sender, Objects.requireNonNull(exact, "the numbers of a sender"));
                 exact = null;
             } else if (first == EVICTED) {
                 evictedLeft = second;
@@ -242,31 +243,5 @@ public final class DuplicateFilter {
             }
         }
         return filter;
-    }
-
-    private static long windowOf(ReceivedNumbers numbers) {
-        int highest = numbers.highest();
-        long window = 0;
-        for (int i = 0; i < Long.SIZE; i++) {
-            window |= numbers.contains(highest - 1 - i) ? 1L << i : 0;
-        }
-        return window;
-    }
-
-    /**
-     * Converts the state of release 1.1. The stanzas below its window count as received, as they do in that release,
-     * because a rolling upgrade makes senders resend them. Errors are exempt, because they arrive in any order.
-     */
-    private static ReceivedNumbers fromWindow(String sender, int highest, long window) {
-        ReceivedNumbers numbers = StanzaOrigin.isOfRefusal(sender)
-                ? new ReceivedNumbers()
-                : ReceivedNumbers.presumingAllBefore(highest - Long.SIZE);
-        numbers.add(highest);
-        for (int i = 0; i < Long.SIZE; i++) {
-            if ((window >>> i & 1) != 0) {
-                numbers.add(highest - 1 - i);
-            }
-        }
-        return numbers;
     }
 }

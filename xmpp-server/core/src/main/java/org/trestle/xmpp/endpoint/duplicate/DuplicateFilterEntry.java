@@ -4,14 +4,13 @@ import io.netty.buffer.ByteBuf;
 import org.trestle.protocol.stanza.StanzaCodec;
 
 /**
- * One entry of an encoded {@link DuplicateFilter}, which is a text, an int and a long. Release 1.1 knows only {@link Kind#SENDER}. It passes
- * on an inherited entry like a sender's, and of the entries without a text only the last one.
+ * One entry of an encoded {@link DuplicateFilter}, which is a text, an int and a long.
  */
 record DuplicateFilterEntry(Kind kind, String sender, int first, long second) {
     private static final String INHERITED_PREFIX = "^";
 
     enum Kind {
-        /** A sender's highest number, and a bitmap of the 64 numbers below. */
+        /** A sender, whose numbers are in the preceding details. */
         SENDER,
         /** The highest number that the recipient's predecessors have received from a sender. */
         INHERITED,

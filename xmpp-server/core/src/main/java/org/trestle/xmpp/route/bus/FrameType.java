@@ -15,7 +15,6 @@ public final class FrameType {
     static final int CONNECTION_CLOSED = 0x17;
     static final int COMPONENT_DISCONNECTED = 0x18;
 
-    // These routing frames are sent only at feature level 7.
     static final int BROADCAST = 0x19;
     static final int BROADCAST_REQUEST = 0x1a;
 
@@ -23,8 +22,7 @@ public final class FrameType {
     public static final int REPLICATION = 0x20;
 
     /**
-     * A stanza for another server, or a replication update for an outbound server-to-server link. Sent only at feature
-     * level 5.
+     * A stanza for another server, or a replication update for an outbound server-to-server link.
      */
     public static final int FEDERATION = 0x30;
 

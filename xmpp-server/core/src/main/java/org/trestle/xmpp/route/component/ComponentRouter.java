@@ -68,7 +68,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         draining = new DrainingNodes(cluster.tables());
         receipts = new ComponentDeliveryAckSender(link, parts.timers());
         connections = new ComponentConnectionSelector(cluster, parts.delivery().leases(), parts.endpoints(), meters);
-        transfers = new ComponentTransfers(cluster, link, delivery);
+        transfers = new ComponentTransfers(link, delivery);
         services = new ComponentQueue.Services(
                 connections, transfers, requests, parts.memory(), bounces, parts.handover(), parts.domains());
         subscriptions = List.of(
@@ -140,7 +140,6 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
     @Override
     public void attached(ComponentConnectionEntry attachment) {
-        transfers.checkFeatureLevel(); // The connection's node may run an earlier release.
         connections.reconnected(attachment.domain());
         advanceQueues();
     }
@@ -232,9 +231,8 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         }
     }
 
-    /** Rechecks the cluster's feature level, and applies the timeouts of the queues. Called about once a second. */
+    /** Applies the timeouts of the queues. Called about once a second. */
     public void tick() {
-        transfers.checkFeatureLevel();
         if (!cluster.serving()) {
             return; // No component can reconnect or confirm a stanza without a quorum, so that time does not count.
         }

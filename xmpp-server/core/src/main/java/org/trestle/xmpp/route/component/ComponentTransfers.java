@@ -6,7 +6,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
@@ -59,7 +58,6 @@ final class ComponentTransfers {
         }
     }
 
-    private final Cluster cluster;
     private final RoutingFrameSender link;
     private final StanzaDispatcher delivery;
     private final Map<Long, Transfer> transfers = new ConcurrentHashMap<>();
@@ -75,22 +73,15 @@ final class ComponentTransfers {
     private final AtomicInteger recoveries = new AtomicInteger();
 
     private volatile boolean isFenced;
-    private volatile boolean numbersAllStanzas;
 
-    ComponentTransfers(Cluster cluster, RoutingFrameSender link, StanzaDispatcher delivery) {
-        this.cluster = cluster;
+    ComponentTransfers(RoutingFrameSender link, StanzaDispatcher delivery) {
         this.link = link;
         this.delivery = delivery;
-        checkFeatureLevel();
-    }
-
-    void checkFeatureLevel() {
-        numbersAllStanzas = cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS;
     }
 
     /** Numbers a stanza that has no sequence number of its sender, so that a connector can recognize a duplicate. */
     Envelope numbered(Envelope envelope) {
-        if (envelope.sequenceNumber() != 0 || !numbersAllStanzas) {
+        if (envelope.sequenceNumber() != 0) {
             return envelope;
         }
         int number = lastStanzaNumber.updateAndGet(last -> last == -1 ? 1 : last + 1);

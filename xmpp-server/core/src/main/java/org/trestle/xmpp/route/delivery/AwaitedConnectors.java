@@ -9,7 +9,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 
 /**
- * The components without a lease (below feature level 8, or behind a connector of release 1.1) that have lost all connections
+ * The components without a lease (behind a connector of release 1.1) that have lost all connections
  * through a fault of the cluster, and are expected back. Such a
  * component has noticed nothing and will not send its presence again, so that presence stays valid for a while. Thread-safe.
  */

@@ -195,7 +195,6 @@ public final class OpenRequestTracker {
 
     private boolean mayBeFromHolder(@Nullable Jid from) {
         return from != null
-                && cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY
                 && (leases.of(from.domain()).isInUse()
                         || leases.of(from.toString()).isInUse()
                         || isService.test(from.domain()));
@@ -308,9 +307,8 @@ public final class OpenRequestTracker {
             }
         }
 
-        /** A node of an earlier release would pass the attributes on without ever removing them. */
         private void replicate(String key, @Nullable String text) {
-            if (endpoint instanceof ClientSession session && cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY) {
+            if (endpoint instanceof ClientSession session) {
                 session.attributes().putText(key, text);
                 session.management().replication().attributeChanged(key, text);
             }

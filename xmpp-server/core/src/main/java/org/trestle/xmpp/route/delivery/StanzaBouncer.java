@@ -1,6 +1,5 @@
 package org.trestle.xmpp.route.delivery;
 
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -51,12 +50,9 @@ public final class StanzaBouncer {
                     + "ones; send it again");
 
     private final Consumer<Envelope> router;
-    private final BooleanSupplier numbersErrors;
     private final RouteMeters meters;
 
-    /** @param numbersErrors whether all nodes know that numbered errors may arrive in any order */
-    public StanzaBouncer(Consumer<Envelope> router, BooleanSupplier numbersErrors, RouteMeters meters) {
-        this.numbersErrors = numbersErrors;
+    public StanzaBouncer(Consumer<Envelope> router, RouteMeters meters) {
         this.router = router;
         this.meters = meters;
     }
@@ -79,8 +75,7 @@ public final class StanzaBouncer {
     }
 
     /** Routes an error with the number of the stanza that it refuses. */
-    public void send(Stanza error, String sequenceId, int sequenceNumber) {
-        int number = numbersErrors.getAsBoolean() ? sequenceNumber : 0;
+    public void send(Stanza error, String sequenceId, int number) {
         router.accept(new Envelope(error, null, 0, number == 0 ? "" : StanzaOrigin.refusalOf(sequenceId), number));
     }
 

@@ -48,7 +48,7 @@ final class UnlistedPresence {
 
     /** Records the presence of a sender on this node. Returns false if there is no room for it. */
     boolean onSent(Jid from, Jid to, boolean isAvailable) {
-        if (isAvailable == contains(from, to) || cluster.level() < Cluster.LEVEL_READ_CONDITIONS) {
+        if (isAvailable == contains(from, to)) {
             return true;
         }
         Frame.PresenceSeen change = frame(isAvailable, from, to);

@@ -103,10 +103,6 @@ final class CachedPresenceWriter implements PresenceWatcher.Host {
             return;
         }
         boolean isOwnAccount = from.bareJid().equals(recipient.bareJid());
-        if (isOwnAccount && change.isAvailable() && cluster.level() < Cluster.LEVEL_READ_CONDITIONS) {
-            // The session may move to a node of release 1.1, which does not derive the end of another resource.
-            tracker.remember(new PresenceSenderIdentity(from, change.session()), session);
-        }
         meters.count(RouteOutcome.DELIVERED);
         if (change.kind() == Kind.ENDED) {
             meters.announced();

@@ -41,7 +41,7 @@ final class EarlierChangesQuery {
         });
     }
 
-    /** Passes a node's answer to the session's event loop. A node that is down, or runs an earlier release, has none. */
+    /** Passes a node's answer to the session's event loop. A node that is down has none. */
     void ask(NodeId node, ClientSession session, int knownSeconds, Consumer<List<ContactChange>> onAnswer) {
         ByteBuf out = Unpooled.buffer();
         StanzaCodec.text(out, session.address().bareJid().toString());
@@ -56,9 +56,7 @@ final class EarlierChangesQuery {
     }
 
     private boolean mayAnswer(NodeId node) {
-        return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS
-                && cluster.status().servers().stream()
-                        .anyMatch(peer -> peer.id().equals(node) && peer.up());
+        return cluster.status().servers().stream().anyMatch(peer -> peer.id().equals(node) && peer.up());
     }
 
     private static byte[] encode(List<ContactChange> changes) {

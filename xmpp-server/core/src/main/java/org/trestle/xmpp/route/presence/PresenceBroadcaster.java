@@ -124,16 +124,6 @@ public final class PresenceBroadcaster
         return tracker.components().isComponentAddress(address);
     }
 
-    @Override
-    public boolean isEnabled() {
-        return cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS;
-    }
-
-    @Override
-    public boolean reachesOwnResources() {
-        return cluster.level() >= Cluster.LEVEL_READ_CONDITIONS;
-    }
-
     // The following methods send the presence of this node's sessions.
 
     @Override
@@ -200,9 +190,7 @@ public final class PresenceBroadcaster
 
     @Override
     public void updated(Binding before, Binding after) {
-        if (isEnabled()
-                && SessionAvailabilityCodec.isAvailable(before)
-                && !SessionAvailabilityCodec.isAvailable(after)) {
+        if (SessionAvailabilityCodec.isAvailable(before) && !SessionAvailabilityCodec.isAvailable(after)) {
             withdraw(BareJid.of(after.account()).withResource(after.resource()), after.session());
         }
     }
@@ -232,7 +220,7 @@ public final class PresenceBroadcaster
         synchronized (lock) {
             moves.remove(binding.session());
         }
-        if (isEnabled() && Jid.parse(binding.account() + '/' + binding.resource()) instanceof FullJid jid) {
+        if (Jid.parse(binding.account() + '/' + binding.resource()) instanceof FullJid jid) {
             end(jid, binding.session(), SessionAvailabilityCodec.isAvailable(binding));
         }
     }
@@ -266,8 +254,7 @@ public final class PresenceBroadcaster
 
     @Override
     public boolean announcesEndOf(Binding sender, ClientSession recipient) {
-        return isEnabled()
-                && SessionAvailabilityCodec.isAvailable(sender)
+        return SessionAvailabilityCodec.isAvailable(sender)
                 && watchers.of(recipient) != null
                 && Jid.parse(sender.account()) instanceof BareJid account
                 && audience.isSubscriber(account, recipient.address().bareJid());
@@ -285,9 +272,7 @@ public final class PresenceBroadcaster
         if (session.presence() != null) {
             startWatcher(session, true);
         }
-        if (isEnabled()) {
-            session.runLater(() -> repairAfterMove(session));
-        }
+        session.runLater(() -> repairAfterMove(session));
     }
 
     private void repairAfterMove(ClientSession session) {
@@ -348,7 +333,7 @@ public final class PresenceBroadcaster
         boolean isIncomplete = repairer.onWatch(session);
         if (lacksDepartures) {
             watcher.startOver(now);
-        } else if (isEnabled()) {
+        } else {
             long after = !hasMoved || move == null || isIncomplete || session.get(PresenceWatcher.BEHIND)
                     ? 0
                     : move.replayAfter;
@@ -401,30 +386,22 @@ public final class PresenceBroadcaster
 
     @Override
     public boolean supersedes(FullJid from, Presence copy, ClientSession recipient) {
-        if (!isEnabled()) {
-            return false;
-        }
         BareJid account = recipient.address().bareJid();
         boolean isAvailable = copy.type() == Presence.Type.AVAILABLE;
         boolean isWatching = watchers.of(recipient) != null;
         if (!from.bareJid().equals(account)) {
-            // Below feature level 8, a session routes its presence to a new subscriber.
-            return !reachesOwnResources()
-                    && isAvailable
-                    && copy.to() instanceof BareJid
-                    && !(isWatching && audience.isSubscriber(from.bareJid(), account));
+            return false;
         }
         if (!isAvailable || !isWatching) {
             return true;
         }
         PresenceChange cached = cache.of(from);
         if (cached == null || !cached.isAvailable()) {
-            repairer.confirm(from); // Release 1.1 broadcasts a session without contacts only on request.
+            repairer.confirm(from);
             return true;
         }
         // The answer to a probe passes.
-        return cached.presence() != null
-                && !(reachesOwnResources() && copy.withTo(null).equals(cached.presence()));
+        return cached.presence() != null && !copy.withTo(null).equals(cached.presence());
     }
 
     @Override

@@ -11,7 +11,6 @@ import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Payload;
@@ -105,8 +104,7 @@ final class RemotePresenceRepeater {
      * sent again, because its content is unknown, and a room could take it for a join.
      */
     private void restoreDirectedPresence(ClientSession session, Set<String> domains) {
-        if (dependencies.cluster().level() < Cluster.LEVEL_READ_CONDITIONS
-                || session.priority() == Priority.ANONYMOUS) {
+        if (session.priority() == Priority.ANONYMOUS) {
             return;
         }
         Presence record = new Presence(

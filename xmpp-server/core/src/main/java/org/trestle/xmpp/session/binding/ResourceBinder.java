@@ -94,7 +94,7 @@ final class ResourceBinder {
         }
         Binding previous = cluster.directory().binding(account.toString(), jid.resource());
         LeaseRequest request = stream.leaseRequest();
-        if (request != null && leases.isEnabled() && isInfrastructure.test(account)) {
+        if (request != null && isInfrastructure.test(account)) {
             bindWithLease(new BindRequest(stream, ConflictPolicy.REFUSE, 1, result), jid, request, previous);
             return result;
         }

@@ -132,7 +132,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
 
     @Override
     public @Nullable InlineBindOperations inlineSessions() {
-        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS ? inlineSessions : null;
+        return inlineSessions;
     }
 
     @Override

@@ -29,8 +29,7 @@ public interface ClientStreamBackend {
     SaslMechanisms mechanisms();
 
     /**
-     * Returns the server's operations for SASL2 and Bind 2, or null if SASL2 must not be offered yet. It is offered
-     * only once every node supports it, because some clients refuse a server that has stopped offering it.
+     * Returns the server's operations for SASL2 and Bind 2, or null if it does not offer them.
      */
     default @Nullable InlineBindOperations inlineSessions() {
         return null;

@@ -7,14 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.transport.TransportLimits;
-import org.trestle.protocol.stanza.StanzaCodec;
 
 final class DuplicateFilterTest {
 
@@ -134,36 +132,6 @@ final class DuplicateFilterTest {
                 assertTrue(out.readableBytes() < TransportLimits.defaults().frameBytes() / 2);
             }
         }
-    }
-
-    @Test
-    void theStatePassesThroughTheEarlierRelease() {
-        DuplicateFilter filter = new DuplicateFilter();
-        for (int number : new int[] {1, 990, 1_000}) {
-            filter.isNew("a", number);
-            filter.isNew("b", number + 1);
-        }
-        ByteBuf in = Unpooled.buffer();
-        filter.write(in);
-        Map<String, ByteBuf> windows = new LinkedHashMap<>();
-        for (long count = StanzaCodec.number(in); count > 0; count--) {
-            windows.put(StanzaCodec.text(in), in.readSlice(Integer.BYTES + Long.BYTES));
-        }
-        assertEquals(Unpooled.buffer().writeInt(1_000).writeLong(1 << 9), windows.get("a"));
-        ByteBuf out = Unpooled.buffer();
-        StanzaCodec.number(out, windows.size());
-        windows.forEach((sender, window) -> {
-            StanzaCodec.text(out, sender);
-            out.writeBytes(window);
-        });
-
-        DuplicateFilter next = copyOf(DuplicateFilter.read(out));
-        assertFalse(next.hasForgotten("a", 1));
-        assertFalse(next.isNew("a", 1));
-        assertFalse(next.isNew("a", 990));
-        assertFalse(next.isNew("b", 991));
-        assertTrue(next.isNew("a", 2_000));
-        assertTrue(next.isNew("a", 991));
     }
 
     @Test

@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Principal;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.federation.link.LinkOwnerNodeStore.Owner;
@@ -457,8 +456,7 @@ final class DomainLink {
         if (!hasRequestedReplica
                 && owner.equals(ownership.node())
                 && !owner.equals(services.cluster.self())
-                && !replica.hasQueueOf(owner)
-                && services.cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+                && !replica.hasQueueOf(owner)) {
             hasRequestedReplica = true;
             services.cluster.bus().sendOrQueue(owner, FederationFrameType.RESYNCHRONIZE.about(pair.key()));
         }

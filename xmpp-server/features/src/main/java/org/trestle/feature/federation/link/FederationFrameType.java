@@ -44,7 +44,7 @@ enum FederationFrameType {
     /** Sent to the owner of a link by a node that may be its standby, but has no replica: asks for the whole queue. */
     RESYNCHRONIZE(12),
 
-    /** Sent to the standby node: the handled count and journal entries of an inbound stream. It requires feature level 9. */
+    /** Sent to the standby node: the handled count and journal entries of an inbound stream. */
     JOURNAL(13);
 
     private static final FederationFrameType[] ALL = values();

@@ -5,7 +5,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.federation.policy.DomainPair;
@@ -18,8 +17,6 @@ import org.trestle.protocol.stanza.StanzaError;
  * One request for confirmation is in flight at a time. Confined to the event loop.
  */
 final class LinkForwarder {
-    /** The first feature level at which every owner answers {@link FederationFrameType#CONFIRM}. */
-    private static final int CONFIRMING_LEVEL = Cluster.LEVEL_VERIFIED_DATA;
 
     /** A request for the confirmation of the oldest {@code stanzas} stanzas. */
     private record Request(long token, int stanzas) {}
@@ -80,11 +77,6 @@ final class LinkForwarder {
     }
 
     private void send(Request pending) {
-        if (services.cluster.level() < CONFIRMING_LEVEL) {
-            // Keep the stanzas at least until the owner has received them, so that they go first if it is replaced.
-            services.cluster.bus().onAcknowledged(() -> services.federation.execute(() -> confirmed(pending.token())));
-            return;
-        }
         services.cluster
                 .bus()
                 .sendOrQueue(

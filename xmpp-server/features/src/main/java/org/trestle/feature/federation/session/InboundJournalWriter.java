@@ -68,7 +68,7 @@ final class InboundJournalWriter {
     /** See {@link InboundJournal#add}. */
     int add(Stanza stanza, int position) {
         // The epoch starts only now, so that an attempt which the peer has abandoned cannot displace its next one.
-        if (!hasOwnEpoch && (isReplicated() || services.counts().supportsJournals())) {
+        if (!hasOwnEpoch) {
             if (isReplicated()) {
                 journal.continueAfter(handled, received);
             }

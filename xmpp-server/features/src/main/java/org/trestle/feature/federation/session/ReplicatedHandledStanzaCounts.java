@@ -90,10 +90,6 @@ public final class ReplicatedHandledStanzaCounts {
         replicas.apply(key, update);
     }
 
-    boolean supportsJournals() {
-        return cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
-    }
-
     void replicate(String key, int count, Runnable task) {
         record(key, count);
         replication.replicateCount(key, count, task);
@@ -184,18 +180,13 @@ public final class ReplicatedHandledStanzaCounts {
                 });
     }
 
-    /** Below feature level 9, a reply is empty or has only the count. From that level on, it is always longer. */
     private byte[] reply(String key) {
         InboundStreamState state = replicas.get(key);
         ByteBuf out = Unpooled.buffer();
-        if (supportsJournals() || (state != null && state.hasJournal())) {
-            refusals.write(key, out);
-            out.writeBoolean(state != null);
-            if (state != null) {
-                out.writeBytes(state.encode());
-            }
-        } else if (state != null) {
-            out.writeInt(state.handled());
+        refusals.write(key, out);
+        out.writeBoolean(state != null);
+        if (state != null) {
+            out.writeBytes(state.encode());
         }
         return ByteBufUtil.getBytes(out);
     }

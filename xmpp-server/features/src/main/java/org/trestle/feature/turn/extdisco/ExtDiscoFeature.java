@@ -177,6 +177,6 @@ public final class ExtDiscoFeature implements Feature {
                 .logins(
                         from.bare().toString(),
                         context.services().loginReference(from),
-                        context.services().relayPayer(from));
+                        context.services().principalOf(from));
     }
 }
