@@ -26,13 +26,9 @@ final class FakeStore {
         return new StoreCommands(first, store(first), () -> 0);
     }
 
-    /** Returns a store that is available and has no records. It cannot be written. */
+    /** Returns a store that has no records. It cannot be written. */
     static Store empty() {
         return new Store() {
-            @Override
-            public boolean isAvailable() {
-                return true;
-            }
 
             @Override
             public StoreWrite write() {

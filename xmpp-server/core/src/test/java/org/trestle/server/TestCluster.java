@@ -1,6 +1,5 @@
 package org.trestle.server;
 
-import org.trestle.xmpp.policy.ClusterWideSetting;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -70,6 +69,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.OpenedAddressStore;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
@@ -131,16 +131,6 @@ public final class TestCluster implements AutoCloseable {
                 node.tables.commit(level).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             }
         }
-        settle();
-        return this;
-    }
-
-    /** Records this feature level for every member, as if they had always run the release that has it. */
-    public TestCluster atLevel(int level) throws Exception {
-        Change.Builder change = Change.of().delete("cluster", "reached-level");
-        nodes.forEach(node -> change.put(
-                "cluster", "level/" + node.id, Integer.toString(level).getBytes(StandardCharsets.US_ASCII)));
-        await(node(0).tables.commit(change.build()));
         settle();
         return this;
     }

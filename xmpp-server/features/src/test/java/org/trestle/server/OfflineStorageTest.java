@@ -58,7 +58,7 @@ final class OfflineStorageTest extends OfflineFixture {
 
     @Test
     void anAccountsMessagesAreBoundedInNumber() throws Exception {
-        cluster.atLevel(1); // At later levels, the archive accepts or refuses the message.
+        cluster.archives(false); // Otherwise the archive accepts or refuses the message.
         account("carol@trestle.test");
         String[] bodies = IntStream.range(0, 200).mapToObj(i -> "body " + i).toArray(String[]::new);
         chats(bodies);
@@ -79,7 +79,7 @@ final class OfflineStorageTest extends OfflineFixture {
 
     @Test
     void anAccountsMessagesAreBoundedInBytes() throws Exception {
-        cluster.atLevel(1); // At later levels, the archive accepts or refuses the message.
+        cluster.archives(false); // Otherwise the archive accepts or refuses the message.
         String long1 = "x".repeat(250_000);
         chats(long1, long1, long1, long1);
         alice.chat(Jid.of(BOB), long1);
@@ -100,7 +100,7 @@ final class OfflineStorageTest extends OfflineFixture {
 
     @Test
     void theSenderGetsAnErrorWhenTheClusterHasNoRoom() throws Exception {
-        cluster.atLevel(1); // At later levels, the archive accepts or refuses the message.
+        cluster.archives(false); // Otherwise the archive accepts or refuses the message.
         Change.Builder bears = Change.of();
         for (int i = 0; i < 3; i++) {
             bears.put("cluster", "memory/" + cluster.node(i).id, "8388608".getBytes(StandardCharsets.US_ASCII));
@@ -136,7 +136,7 @@ final class OfflineStorageTest extends OfflineFixture {
 
     @Test
     void theSenderGetsAnErrorWhenTheClusterDoesNotAnswer() throws Exception {
-        cluster.atLevel(1); // At later levels, the archive accepts or refuses the message.
+        cluster.archives(false); // Otherwise the archive accepts or refuses the message.
         cluster.log().cut(cluster.node(0).id, true);
         alice.chat(Jid.of(BOB), "hello");
         alice.expectError(Condition.RECIPIENT_UNAVAILABLE, BOB);

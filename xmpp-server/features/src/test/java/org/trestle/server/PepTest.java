@@ -1,7 +1,6 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.trestle.protocol.stanza.Iq.Type.GET;
 import static org.trestle.protocol.stanza.Iq.Type.SET;
 import static org.trestle.server.PubSubClient.form;
@@ -30,7 +29,7 @@ import org.trestle.store.Store;
 /** Tests the storage and the access rules of PEP nodes (XEP-0163, XEP-0222, XEP-0223). */
 final class PepTest extends PubSubFixture {
     @Test
-    void announcesWhatClientsLookForOnlyWhenEveryMemberHasAStore() throws Exception {
+    void announcesWhatClientsLookFor() throws Exception {
         String query = "<query xmlns='" + PubSubClient.INFO + "'/>";
         String info = alice.get(ALICE, query);
         assertContains("category='pubsub' type='pep'", info);
@@ -41,12 +40,6 @@ final class PepTest extends PubSubFixture {
                                 + " bookmarks-conversion:0 pep-vcard-conversion:0")
                         .split(" ", -1)) {
             assertContains(feature + "'", info);
-        }
-        try (TestCluster mixed = new TestCluster(1).atLevel(1)) {
-            PubSubClient early = new PubSubClient(mixed.node(0).client("alice", "desk"));
-            assertFalse(early.get(ALICE, query).contains("pubsub"));
-            assertFalse(early.get(TestCluster.DOMAIN, query).contains("vcard"));
-            assertEquals("service-unavailable", early.refused(SET, ALICE, publication("n", "1", VALUE)));
         }
     }
 

@@ -96,7 +96,7 @@ final class RoomArchiveTest extends RoomFixture {
 
     @Test
     void archiveIsLimitedToTheHistory() throws Exception {
-        cluster.atLevel(1); // At later levels, the archive is in the store.
+        cluster.archives(false); // The history then answers the queries.
         assertDone(setting("historylength", "3"));
         List<String> ids = five();
         assertEquals("234.", found(""));
@@ -105,7 +105,7 @@ final class RoomArchiveTest extends RoomFixture {
 
     @Test
     void aPageOfLongMessagesIsShorter() throws Exception {
-        cluster.atLevel(1); // At later levels, the archive is in the store.
+        cluster.archives(false); // The history then answers the queries.
         for (int i = 0; i < 3; i++) {
             sendGroupchat(bob, i + " ".repeat(200_000));
         }

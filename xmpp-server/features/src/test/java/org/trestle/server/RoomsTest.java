@@ -247,23 +247,6 @@ final class RoomsTest {
                 Element.of("query", MUC + "#admin").child(item).build()));
     }
 
-    /** The user's node had not applied the ban when it admitted the user. */
-    @Test
-    void userWhoJoinsDuringABanIsRemoved() throws Exception {
-        cluster.atLevel(1); // At later levels, the commit of the join fails.
-        enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
-        subject(alice);
-        configure(alice);
-        cluster.log().lag(cluster.node(1).id, true);
-        ban(alice, bob);
-        cluster.settle();
-        enter(bob, "bob").expectPresence(Presence.Type.AVAILABLE, in("alice"));
-        bob.expectPresence(Presence.Type.AVAILABLE, in("bob"));
-        subject(bob);
-        cluster.timers.advance(java.time.Duration.ofSeconds(2));
-        assertEquals(List.of("301", "110"), codes(bob.expectPresence(Presence.Type.UNAVAILABLE, in("bob"))));
-    }
-
     /** The owner's node had not yet applied the join. */
     @Test
     void banRemovesAUserWhoHasJustJoined() throws Exception {

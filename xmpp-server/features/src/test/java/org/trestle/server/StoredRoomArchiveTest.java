@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.store.RoomArchive;
 import org.trestle.protocol.stanza.Message;
@@ -16,7 +15,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 
-/** Tests the archives of rooms from feature level 5 on, where they are in the store. */
+/** Tests the archives of rooms, which are in the store. */
 final class StoredRoomArchiveTest extends RoomFixture {
     private String found(String query) throws Exception {
         List<Stanza> all = archive(dave, ROOM, query);
@@ -49,11 +48,11 @@ final class StoredRoomArchiveTest extends RoomFixture {
     }
 
     @Test
-    void theArchiveOutgrowsTheHistoryAndKeepsMessagesFromBeforeTheUpgrade() throws Exception {
-        cluster.atLevel(1);
+    void theArchiveOutgrowsTheHistoryAndKeepsMessagesFromBeforeItWasTurnedOn() throws Exception {
+        cluster.archives(false);
         List<String> ids = new ArrayList<>(List.of(sendGroupchat(bob, "old")));
         cluster.timers.advance(Duration.ofSeconds(1));
-        cluster.atLevel(Cluster.CURRENT_LEVEL);
+        cluster.archives(true);
         for (int i = 0; i < 60; i++) {
             sends(bob, Message.Type.GROUPCHAT, ROOM, "<body>m" + i + "</body>");
         }
@@ -117,9 +116,6 @@ final class StoredRoomArchiveTest extends RoomFixture {
     @Test
     void ownersTurnTheArchiveOffAndOnWithTheFieldsThatClientsSubmit() throws Exception {
         String form = "<query xmlns='" + RoomClients.MUC + "#owner'/>";
-        cluster.atLevel(1);
-        assertLacks("enablearchiving", get(alice, form));
-        cluster.atLevel(Cluster.CURRENT_LEVEL);
         assertHas("muc#roomconfig_enablearchiving", get(alice, form));
         assertDone(setting("historylength", "0"));
         for (String field : List.of("muc#roomconfig_enablearchiving", "mam", "muc#roomconfig_mam")) {

@@ -74,10 +74,6 @@ public final class MigrationCommands implements Subsystem {
     }
 
     private void begin() throws ConsoleException {
-        if (!services.store().isAvailable()) {
-            throw new ConsoleException(
-                    "some nodes still run an earlier release, or this node has no cluster yet; \"xmpp cluster status\" shows them");
-        }
         if (!running.tryAcquire()) {
             throw new ConsoleException(
                     ErrorCategory.BUSY, "this node is already running an import or export; wait until it has finished");

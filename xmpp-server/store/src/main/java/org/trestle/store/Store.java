@@ -11,12 +11,6 @@ import org.trestle.cluster.api.ListenerRegistration;
  */
 public interface Store extends StoreReader {
 
-    /**
-     * Returns whether every member has a store (feature level 5). Features that need the store are advertised only
-     * while this is true.
-     */
-    boolean isAvailable();
-
     /** Starts a write. */
     StoreWrite write();
 

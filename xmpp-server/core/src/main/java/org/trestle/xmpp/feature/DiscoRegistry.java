@@ -2,12 +2,10 @@ package org.trestle.xmpp.feature;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +22,6 @@ public final class DiscoRegistry {
     private final List<Supplier<@Nullable DataForm>> forms = new ArrayList<>();
     private final List<DiscoNodeProvider> nodes = new ArrayList<>();
     private final List<Function<String, List<DiscoInfo.Item>>> items = new ArrayList<>();
-    private final Map<String, BooleanSupplier> conditionalFeatures = new HashMap<>();
     private final List<Function<String, @Nullable DiscoInfo>> ofAccounts = new ArrayList<>();
     private @Nullable AccountDiscoNodeProvider accountNodes;
 
@@ -46,14 +43,6 @@ public final class DiscoRegistry {
             throw new IllegalStateException("no scope " + scope);
         }
         return announced;
-    }
-
-    /**
-     * Adds a namespace to the server's disco#info features for as long as {@code condition} is true, for example once
-     * all nodes support the feature.
-     */
-    public void serverFeatureIf(String namespace, BooleanSupplier condition) {
-        conditionalFeatures.put(namespace, condition);
     }
 
     /** Adds identities and features to accounts. The function is called with the bare JID for each request, and may return null. */
@@ -130,11 +119,6 @@ public final class DiscoRegistry {
             }
         }
         Set<String> features = new TreeSet<>(features(IqHandlerScope.SERVER));
-        conditionalFeatures.forEach((namespace, condition) -> {
-            if (condition.getAsBoolean()) {
-                features.add(namespace);
-            }
-        });
         return new DiscoInfo(identities, features, now);
     }
 

@@ -32,7 +32,7 @@ final class ArchivePolicy {
      * archives off.
      */
     boolean isEnabled() {
-        return services.store().isAvailable() && !preferences.isTurnedOff();
+        return !preferences.isTurnedOff();
     }
 
     boolean hasArchive(BareJid account) {

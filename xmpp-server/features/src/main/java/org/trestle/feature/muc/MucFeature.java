@@ -193,7 +193,6 @@ public final class MucFeature implements Feature {
         context.untilClosed(new RoomArchiveCleaner(featureServices, store).start());
         remoteOccupants.start();
         context.untilClosed(ledger.follow());
-        context.untilClosed(quota.follow());
         context.untilClosed(cleanup::close);
         quota.onPressure(
                 new RoomMemoryReclaimer(featureServices, store, ledger, quota, presenceHandler, writer)::reclaim);

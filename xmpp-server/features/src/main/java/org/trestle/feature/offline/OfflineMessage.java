@@ -61,7 +61,7 @@ record OfflineMessage(
      */
     private static final int ARCHIVED = 8;
 
-    /** The flag of a row that has a {@link SenderSequence} before its payload. It requires feature level 6. */
+    /** The flag of a row that has a {@link SenderSequence} before its payload. */
     private static final int SEQUENCED = 16;
 
     OfflineMessage(Message message, Instant since, boolean dated) {

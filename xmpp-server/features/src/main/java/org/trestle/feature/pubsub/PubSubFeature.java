@@ -120,11 +120,11 @@ public final class PubSubFeature implements Feature {
         context.privileges().onBehalfOfUser(PubSubNamespaces.OWNER, dispatcher::handle);
         new VCardAndPrivateXmlHandlers(context, runner).install();
 
-        PubSubService service = new PubSubService(context, store, dispatcher, discovery);
+        PubSubService service = new PubSubService(context, dispatcher, discovery);
         context.serve("pubsub", AccessRule.AUTHENTICATED.costing(RequestCost.STORE), service);
         context.discovery().items(service::items);
         context.discovery().accountNodes(discovery);
-        announce(context, store);
+        announce(context);
 
         InterestTracker interests = new InterestTracker(context, store, remote, notifier, scheduler);
         interests.install();
@@ -143,19 +143,17 @@ public final class PubSubFeature implements Feature {
         });
     }
 
-    private static void announce(FeatureContext context, PubSubStore store) {
+    private static void announce(FeatureContext context) {
         Set<String> features = PubSubDiscovery.features(true);
         features.addAll(CONVERSIONS);
         features.addAll(STORAGE);
         DiscoInfo pep = new DiscoInfo(new DiscoInfo.Identity("pubsub", "pep", null), features);
-        context.discovery()
-                .accountInfo(account ->
-                        store.isAvailable() && !context.services().accounts().isTemporary(account) ? pep : null);
+        context.discovery().accountInfo(account -> context.services().accounts().isTemporary(account) ? null : pep);
         // Also announce vCards, private XML and basic publishing in the server's disco#info. Smack and older clients
         // look for these features there instead of in the account's disco#info.
         Stream.concat(
                         STORAGE.stream(),
                         Stream.of("", "#publish", "#access-whitelist").map(suffix -> PubSubNamespaces.PUBSUB + suffix))
-                .forEach(namespace -> context.discovery().serverFeatureIf(namespace, store::isAvailable));
+                .forEach(namespace -> context.discovery().feature(namespace, IqHandlerScope.SERVER));
     }
 }

@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.blocking.BlockingFeature;
 import org.trestle.protocol.jid.Jid;
@@ -65,7 +64,7 @@ final class SpamReportFeature implements Feature {
     private static CompletionStage<?> store(
             FeatureServices services, UserSession sender, Element block, Counter received) {
         Map<Jid, Element> reports = reportsIn(block);
-        if (reports.isEmpty() ) {
+        if (reports.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         Tables tables = services.cluster().tables();
@@ -147,7 +146,7 @@ final class SpamReportFeature implements Feature {
                 .distinct()
                 .limit(MAX_MESSAGES_PER_REPORT)
                 .toList();
-        if (ids.isEmpty() || !services.store().isAvailable()) {
+        if (ids.isEmpty()) {
             return CompletableFuture.completedFuture("");
         }
         ArchiveIdentifier archive =

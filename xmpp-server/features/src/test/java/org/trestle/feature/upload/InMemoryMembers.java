@@ -63,7 +63,8 @@ public final class InMemoryMembers implements Timers {
         /** The number of requests for files that other members have sent to this one. */
         public final AtomicLong requests = new AtomicLong();
 
-        public volatile int level = Cluster.CURRENT_LEVEL;
+        /** Whether the member seems out of service to the maintenance of its uploads, which then repairs nothing. */
+        public volatile boolean suspendsRepairs;
 
         private final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
         private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
@@ -110,13 +111,8 @@ public final class InMemoryMembers implements Timers {
         }
 
         @Override
-        public int level() {
-            return level;
-        }
-
-        @Override
         public boolean serving() {
-            return up;
+            return up && !(suspendsRepairs && Thread.currentThread().getName().startsWith("upload-maintenance"));
         }
 
         @Override
@@ -154,9 +150,6 @@ public final class InMemoryMembers implements Timers {
         }
 
         private CompletionStage<byte[]> handle(String subject, byte[] request) {
-            if (subject.equals("upload-expiry-time")) {
-                return Objects.requireNonNull(handlers.get(subject)).apply(request);
-            }
             requests.incrementAndGet();
             return silent
                     ? new CompletableFuture<>()

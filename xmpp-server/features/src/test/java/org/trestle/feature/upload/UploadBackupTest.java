@@ -42,7 +42,7 @@ final class UploadBackupTest {
     void start(@TempDir Path directory) throws Exception {
         old = new UploadCluster(directory.resolve("old"), 3, HttpLimits.DEFAULT);
         restored = new UploadCluster(directory.resolve("new"), 2, HttpLimits.DEFAULT);
-        restored.nodes.forEach(node -> node.member.level = 1); // This suspends the repairs.
+        restored.nodes.forEach(node -> node.member.suspendsRepairs = true);
     }
 
     @AfterEach
@@ -118,7 +118,7 @@ final class UploadBackupTest {
     @Test
     void aDamagedCopyIsReplacedByTheOther() throws Exception {
         upload(1_300_000);
-        old.nodes.forEach(node -> node.member.level = 1); // This suspends the repairs.
+        old.nodes.forEach(node -> node.member.suspendsRepairs = true);
         damage(old.node(0), 1_300_000);
         assertEquals(List.of(), save(false));
 

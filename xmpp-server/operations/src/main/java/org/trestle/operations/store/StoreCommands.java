@@ -127,7 +127,7 @@ public final class StoreCommands implements Subsystem {
     }
 
     private StoreReport status(ConsoleRequest request) throws ConsoleException {
-        return new StoreReport(store.isAvailable(), store.admits(), survey());
+        return new StoreReport(cluster.level() >= Cluster.OLDEST_LEVEL, store.admits(), survey());
     }
 
     private StorageUsageTotals usage(ConsoleRequest request) throws ConsoleException {

@@ -12,7 +12,7 @@ import org.trestle.store.sqlite.StorageUsageTotals;
  * The result of {@code xmpp store status}. This class also defines the output fields of the other {@code xmpp store}
  * commands.
  *
- * @param available whether all cluster members support the message store
+ * @param available false until the node has served, in a new or an older cluster
  * @param admits whether a majority of the members has space for new data
  */
 record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> members) {
@@ -90,7 +90,7 @@ record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> 
 
     private String summary() {
         if (!available) {
-            return "not in use until all members run this version";
+            return "not in use until this node serves";
         }
         long complete = members.stream().filter(MemberReplicaHealth::isComplete).count();
         return (admits ? "accepts data; " : "refuses new data, because too few members have free space; ") + complete

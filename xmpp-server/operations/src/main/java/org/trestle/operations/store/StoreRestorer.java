@@ -32,7 +32,6 @@ final class StoreRestorer {
 
     private final Cluster cluster;
     private final ReplicatedStore store;
-    private final boolean sharesRecords;
     private final List<StoreOperation> batch = new ArrayList<>();
     private long batchBytes;
     private boolean hasRecords;
@@ -40,7 +39,6 @@ final class StoreRestorer {
     StoreRestorer(Cluster cluster, ReplicatedStore store) {
         this.cluster = cluster;
         this.store = store;
-        this.sharesRecords = cluster.level() >= Cluster.LEVEL_VERIFIED_DATA;
     }
 
     /** Adds an operation that writes one record for one owner. */
@@ -104,9 +102,8 @@ final class StoreRestorer {
     }
 
     /** Returns one operation for both if they are the two sides of one message between two accounts, and otherwise null. */
-    private @Nullable StoreOperation joined(StoreOperation first, StoreOperation second) {
-        return sharesRecords
-                        && first instanceof StoreOperation.Import one
+    private static @Nullable StoreOperation joined(StoreOperation first, StoreOperation second) {
+        return first instanceof StoreOperation.Import one
                         && second instanceof StoreOperation.Import other
                         && one.listings().size() == 1
                         && one.time() == other.time()

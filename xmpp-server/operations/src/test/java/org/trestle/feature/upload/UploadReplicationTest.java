@@ -30,7 +30,6 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
@@ -136,7 +135,7 @@ final class UploadReplicationTest {
     void aMemberWithTheOnlyCopyCannotBeRemovedUntilAnotherHasOne() throws Exception {
         UploadCluster.Node node = cluster.node(0);
         node.upload("a", null, CONTENT);
-        cluster.nodes.forEach(each -> each.member.level = 1); // This suspends the repairs.
+        cluster.nodes.forEach(each -> each.member.suspendsRepairs = true);
         UploadRecord upload = node.service.store.all().findFirst().orElseThrow();
         node.service.store.save(upload.with(onlyFile()
                 .at(List.of(node.member.self(), new NodeId("f".repeat(16))), false)));
@@ -146,7 +145,7 @@ final class UploadReplicationTest {
                         ExecutionException.class,
                         () -> removal.toCompletableFuture().get()))
                 .contains("only copy of 1 uploaded file"));
-        cluster.nodes.forEach(each -> each.member.level = Cluster.LEVEL_STORE_AND_QUOTAS);
+        cluster.nodes.forEach(each -> each.member.suspendsRepairs = false);
         cluster.await("another member has a copy", () -> node.service.soleCopies(node.member.self()) == 0);
     }
 
@@ -165,7 +164,7 @@ final class UploadReplicationTest {
     @Test
     void aDamagedCopyDoesNotCountWhenAMemberLeaves() throws Exception {
         cluster.node(0).upload("a", null, CONTENT);
-        cluster.nodes.forEach(each -> each.member.level = 1); // This suspends the repairs.
+        cluster.nodes.forEach(each -> each.member.suspendsRepairs = true);
         UploadService first = cluster.node(0).service;
         NodeId second = cluster.holders().get(1).member.self();
         assertEquals(List.of(0L, 0), List.of(first.soleCopies(second), first.countDamagedCopies()));
@@ -223,14 +222,14 @@ final class UploadReplicationTest {
                 .findFirst()
                 .orElseThrow();
         // Both copies are damaged during the download, because the reader may choose either holder.
-        cluster.nodes.forEach(node -> node.member.level = 1); // This suspends the repairs.
+        cluster.nodes.forEach(node -> node.member.suspendsRepairs = true);
         Path damaged = holders.get(0).files().get(0);
         Path intact = holders.get(1).files().get(0);
         Files.write(damaged, new byte[CONTENT.length]);
         Files.write(intact, new byte[CONTENT.length]);
         assertThrows(IOException.class, () -> reader.get(path));
         Files.write(intact, CONTENT);
-        cluster.nodes.forEach(node -> node.member.level = Cluster.LEVEL_STORE_AND_QUOTAS);
+        cluster.nodes.forEach(node -> node.member.suspendsRepairs = false);
         cluster.await("the copy is replaced", () -> Arrays.equals(CONTENT, Files.readAllBytes(damaged)));
         assertServedEverywhere(path);
     }
@@ -238,11 +237,11 @@ final class UploadReplicationTest {
     @Test
     void aFileWithoutAnyCopyRaisesAnAlarm() throws Exception {
         String path = cluster.node(0).upload("a", null, CONTENT);
-        cluster.nodes.forEach(node -> node.member.level = 1); // This suspends the repairs.
+        cluster.nodes.forEach(node -> node.member.suspendsRepairs = true);
         for (UploadCluster.Node holder : cluster.holders()) {
             Files.delete(holder.files().get(0));
         }
-        cluster.nodes.forEach(node -> node.member.level = Cluster.LEVEL_STORE_AND_QUOTAS);
+        cluster.nodes.forEach(node -> node.member.suspendsRepairs = false);
         assertEquals(503, cluster.node(0).get(path).statusCode());
         cluster.await(
                 "the alarm is raised", () -> cluster.node(0).alarms().contains(UploadDiagnostics.UPLOADS_AT_RISK));

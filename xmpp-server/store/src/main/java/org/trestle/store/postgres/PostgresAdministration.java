@@ -66,9 +66,6 @@ public final class PostgresAdministration implements PostgresAdminOperations {
 
     @Override
     public Change prepare(PostgresSettings settings, boolean force) throws RefusedException {
-        if (!store.isAvailable()) {
-            throw new RefusedException("a node still runs an older release; upgrade all nodes first");
-        }
         ArchiveEvictionWatermark horizon = ArchiveEvictionWatermark.of(tables);
         LatestStoreWritePosition head = store.head();
         boolean inUse = PostgresSettings.of(tables) != null;

@@ -16,7 +16,6 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StoreTimeRewind;
 import org.trestle.cluster.clock.ClusterClock;
-import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
 
@@ -60,11 +59,6 @@ public final class FutureDateRepair {
 
     /** Sets the store's time back to the cluster time. The dates of the records are corrected in the background. */
     public CompletionStage<?> start() {
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            return CompletableFuture.failedFuture(new StoreException(
-                    StoreException.Reason.UNAVAILABLE,
-                    "the dates cannot be repaired until all nodes have been upgraded"));
-        }
         LOG.warn("the store's time {} is in the future; messages with a future date get the present one", futureDate());
         Change.Builder change = StoreTimeRewind.request();
         store.write().notice(StoreTimeRewind.KEY, new byte[0]).addTo(change);
@@ -77,7 +71,7 @@ public final class FutureDateRepair {
      */
     CompletionStage<Boolean> step() {
         Instant future = futureDate();
-        if (cluster.status().role() != NodeRole.LEADER || cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
+        if (cluster.status().role() != NodeRole.LEADER) {
             return CompletableFuture.completedFuture(false);
         }
         if (future != null && future.isBefore(timers.highestTime().plus(ClusterClock.MAX_STEP))) {

@@ -45,9 +45,6 @@ final class PeerSalvage {
 
     /** Adds the rows of these members that this replica lacks. Blocks, and throws if a member stops answering. */
     void collect(long history, List<NodeId> peers) {
-        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
-            return;
-        }
         for (NodeId peer : peers) {
             for (StoreSalvage.Table table : StoreSalvage.Table.values()) {
                 for (List<SequencedOperation> rows = fetch(peer, history, table, 0);

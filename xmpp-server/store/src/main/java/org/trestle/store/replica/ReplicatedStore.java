@@ -75,7 +75,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     /** Starts the periodic maintenance and the scrub, and starts fetching any missed operations from other nodes. */
     public ReplicatedStore start() {
-        worker.upgradeSchemaWhen(() -> cluster.level() >= Cluster.LEVEL_VERIFIED_DATA);
+        worker.upgradeSchemaWhen(() -> cluster.level() >= Cluster.OLDEST_LEVEL);
         worker.onHealthChanged(() -> {
             catchUp.start();
             scrubber.request();
@@ -84,11 +84,6 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         catchUp.start();
         maintenance.start();
         return this;
-    }
-
-    @Override
-    public boolean isAvailable() {
-        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
     }
 
     @Override

@@ -64,10 +64,6 @@ final class ReplicatedStoreWrite implements StoreWrite {
 
     @Override
     public void addTo(Change.Builder change) {
-        if (!store.isAvailable()) {
-            throw new StoreException(
-                    Reason.UNAVAILABLE, "the store is not available until all nodes have been upgraded");
-        }
         List<byte[]> records = new ArrayList<>(operations.size());
         Map<String, Long> versions = new TreeMap<>();
         long bytes = 0;

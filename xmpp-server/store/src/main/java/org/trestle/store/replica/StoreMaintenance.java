@@ -77,7 +77,7 @@ final class StoreMaintenance {
         if (head == null) {
             worker.checkDisk();
         }
-        if (head == null || !cluster.serving() || !store.isAvailable()) {
+        if (head == null || !cluster.serving()) {
             start();
             return;
         }

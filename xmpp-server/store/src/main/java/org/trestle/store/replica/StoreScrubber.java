@@ -145,13 +145,7 @@ final class StoreScrubber {
 
     /** Checks in the background, at full speed, a replica that has copied records from other nodes. */
     CompletionStage<VerificationPass.CopyVerdict> verifyCopy(long history) {
-        return BoundedExecutors.supply(executor, () -> {
-            VerificationPass.CopyVerdict verdict = pass(history, () -> {}).verifyCopy();
-            // Members that run an older release cannot compute digests.
-            return verdict == VerificationPass.CopyVerdict.NO_ANSWER && cluster.level() < Cluster.LEVEL_VERIFIED_DATA
-                    ? VerificationPass.CopyVerdict.MATCHES
-                    : verdict;
-        });
+        return BoundedExecutors.supply(executor, () -> pass(history, () -> {}).verifyCopy());
     }
 
     /** Runs other blocking work on the scrub's thread. */

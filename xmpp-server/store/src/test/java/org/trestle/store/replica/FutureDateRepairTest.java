@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Change;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -81,20 +80,6 @@ final class FutureDateRepairTest extends StoreFixture {
         cluster.node(0).clock.setOffset(Duration.ZERO);
         awaitRepair();
         assertTrue(records(0).get(0).time() <= cluster.now().toEpochMilli());
-    }
-
-    @Test
-    void nothingIsRepairedWhileAMemberRunsAnEarlierRelease() throws Exception {
-        start(2);
-        writeInTheFuture();
-        await(cluster.node(0)
-                .tables
-                .commit(Change.of()
-                        .delete("cluster", "reached-level")
-                        .put("cluster", "level/" + cluster.node(1).id, new byte[] {'6'})
-                        .build()));
-        assertTrue(store(0).dateRepair().start().toCompletableFuture().isCompletedExceptionally());
-        assertNotNull(store(0).dateRepair().futureDate());
     }
 
     @Test

@@ -2,7 +2,6 @@ package org.trestle.store.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.store.StoreConformance.await;
 import static org.trestle.store.StoreConformance.bytes;
@@ -40,27 +39,9 @@ final class StoreLimitsTest extends StoreFixture {
     }
 
     @Test
-    void nothingIsWrittenWhileAMemberRunsAnEarlierRelease() throws Exception {
+    void theFileKeepsItsReleasedSchemaUntilAnOlderClusterIsUpgraded() throws Exception {
         start(2);
-        Change prepared = store(0).write().put("a", "k", new byte[1]).toChange();
-        await(cluster.node(0)
-                .tables
-                .commit(Change.of()
-                        .delete("cluster", "reached-level")
-                        .put("cluster", "level/" + cluster.node(1).id, bytes("4"))
-                        .build()));
-        assertFalse(store(0).isAvailable());
-        assertEquals(
-                StoreException.Reason.UNAVAILABLE,
-                refusal(store(0).write().put("a", "k", new byte[1]).commit()));
-        assertTrue(cluster.node(0).tables.commit(prepared).toCompletableFuture().isCompletedExceptionally());
-        assertNull(store(0).head());
-    }
-
-    @Test
-    void theFileKeepsItsReleasedSchemaUntilTheLastMemberIsUpgraded() throws Exception {
-        start(2);
-        for (String level : List.of("5", "6")) {
+        for (String level : List.of("5", "9")) {
             await(cluster.node(0)
                     .tables
                     .commit(Change.of()
@@ -69,7 +50,7 @@ final class StoreLimitsTest extends StoreFixture {
                             .build()));
             chat("hello");
             cluster.node(0).feed.flush();
-            assertEquals(level.equals("6"), filesContain(0, "generated_ids"), "level " + level);
+            assertEquals(level.equals("9"), filesContain(0, "generated_ids"), "level " + level);
         }
     }
 

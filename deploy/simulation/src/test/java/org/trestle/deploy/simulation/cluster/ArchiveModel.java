@@ -91,10 +91,6 @@ public final class ArchiveModel {
     Store open(Store real, ClusterSessionDirectory directory) {
         real.listen((index, operations) -> operations.forEach(each -> record(each, directory)));
         return new Store() {
-            @Override
-            public boolean isAvailable() {
-                return real.isAvailable();
-            }
 
             @Override
             public StoreWrite write() {

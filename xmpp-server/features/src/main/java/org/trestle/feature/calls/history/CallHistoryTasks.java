@@ -45,7 +45,7 @@ public final class CallHistoryTasks implements AutoCloseable {
                 cluster,
                 timers,
                 new BackgroundTaskHealth("call-history-expiry", metrics),
-                store::isAvailable,
+                () -> true,
                 () -> history.deleteExpired().thenApply(done -> false));
         tasks = List.of(storing, sending, expiring);
         events = cluster.tables()

@@ -114,21 +114,14 @@ public final class RoomCommitter {
     public CompletionStage<Void> changeForAll(
             Stanza stanza, ConnectedPeer sender, LiveRoom live, Decision decision, Runnable done) {
         Request request = new Request(stanza, sender, decision, true, done);
-        boolean isPipelined = log.checksPreconditions()
-                && sender.priority() == Priority.RESERVED
+        boolean isPipelined = sender.priority() == Priority.RESERVED
                 && stanza instanceof Iq
                 && stanza.content().hasChild("query", MucElements.ADMIN);
         backlog.track(stanza, sender, isPipelined ? request.decided : request.completed);
         if (isPipelined) {
             sender.deferOnlyAckUntil(request.completed);
         }
-        // Without preconditions, the change could miss occupants who have just joined through other nodes.
-        // A locked room admits only its owners.
-        if (log.checksPreconditions() || live.isLocked()) {
-            request.attempt(false);
-        } else {
-            request.catchUpAndAttempt();
-        }
+        request.attempt(false);
         return request.completed;
     }
 

@@ -48,7 +48,7 @@ public final class RoomArchiveCleaner {
     }
 
     private void onRoomChanged(@Nullable Row before, @Nullable Row after) {
-        if (before == null || !services.store().isAvailable()) {
+        if (before == null) {
             return;
         }
         BareJid address = BareJid.of(before.key());
@@ -79,7 +79,7 @@ public final class RoomArchiveCleaner {
             next(DELAY);
             return;
         }
-        ended.removeIf(archive -> exists(archive) || !services.store().isAvailable());
+        ended.removeIf(this::exists);
         List<ArchiveIdentifier> batch = ended.stream().limit(MAX_BATCH_ARCHIVES).toList();
         if (batch.isEmpty()) {
             next(DELAY);

@@ -94,9 +94,7 @@ public final class RoomMemoryReclaimer {
     private void pass(RoomMemoryPool pool) {
         List<CompletableFuture<?>> commits = new ArrayList<>();
         try {
-            // Do not free memory until all nodes run a release with resource limits. During a rolling upgrade the
-            // memory limit for rooms is temporarily lower, which is no reason to discard data.
-            if (cluster.serving() && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS) {
+            if (cluster.serving()) {
                 changes(pool)
                         .forEach(change -> commits.add(writer.commit(change).toCompletableFuture()));
             }

@@ -331,10 +331,8 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
         cleanup.checkAll();
     }
 
-    /** Nodes of an earlier release would let the occupant join again, so nobody is removed during a rolling upgrade. */
     private boolean isOutOfReach(LiveRoom live, Occupant occupant) {
-        return cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS
-                && !reach.mayReach(occupant.jid(), live.address());
+        return !reach.mayReach(occupant.jid(), live.address());
     }
 
     /** Returns whether a client's previous node has committed a join after the client had resent it elsewhere, and left again. */

@@ -182,10 +182,10 @@ public final class RoomPresenceHandler {
                 holder != null && !holder.jid().bare().equals(from.bare()),
                 Condition.CONFLICT,
                 "this nickname is already in use in this room");
-        // Below feature level 8, the joins of a nearly full room rewrite its row, so that they conflict.
-        boolean contended =
-                before != null && staleSession == null && store.limits().checkOccupants(live, room, from, session);
-        if (contended || !room.equals(before)) {
+        if (before != null && staleSession == null) {
+            store.limits().checkOccupants(live, room, from, session);
+        }
+        if (!room.equals(before)) {
             store.put(change, live, room);
         }
         // A restarted service gets the nickname's requests at once. The earlier session may belong to another live

@@ -30,9 +30,9 @@ public final class BanReasonStore {
         return row == null ? null : new String(row.value(), StandardCharsets.UTF_8);
     }
 
-    /** Stores a reason, or deletes it if it is empty. Nothing is stored while a member does not know the table. */
+    /** Stores a reason, or deletes it if it is empty. */
     public void set(Change.Builder change, BareJid room, String banned, String reason) {
-        if (!reason.isEmpty() && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+        if (!reason.isEmpty()) {
             change.put(TABLE, room + "/" + banned, abbreviated(reason).getBytes(StandardCharsets.UTF_8));
         } else if (of(room, banned) != null) {
             change.delete(TABLE, room + "/" + banned);

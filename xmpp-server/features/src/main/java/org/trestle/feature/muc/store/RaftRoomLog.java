@@ -35,11 +35,6 @@ public final class RaftRoomLog implements RoomLog {
     }
 
     @Override
-    public boolean checksPreconditions() {
-        return tables.checksPreconditions();
-    }
-
-    @Override
     public CompletionStage<?> catchUp() {
         return tables.barrier();
     }

@@ -109,7 +109,7 @@ public final class RoomArchive {
      * rooms, cannot.
      */
     public boolean isSupported(LiveRoom live) {
-        return store.isAvailable() && !rooms.hasRules(live.address().domain());
+        return !rooms.hasRules(live.address().domain());
     }
 
     /** Returns whether the room's messages are archived in the store at present. */
@@ -179,7 +179,7 @@ public final class RoomArchive {
      */
     public void remove(LiveRoom live, String id) {
         Room room = live.room();
-        if (room != null && !id.isEmpty() && store.isAvailable()) {
+        if (room != null && !id.isEmpty()) {
             monitor.watch(store.write()
                     .remove(nameOf(live.address().toString(), room), id)
                     .commit());

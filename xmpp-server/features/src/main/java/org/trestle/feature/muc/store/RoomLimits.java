@@ -73,12 +73,6 @@ public final class RoomLimits {
     /** Owners and administrators may enter a full room, up to this many beyond the limit (XEP-0045 7.2.9). */
     private static final int EXTRA_ADMINISTRATORS = 10;
 
-    /**
-     * Below feature level 8, joins are serialized when a room is this close to its occupant limit, so that two nodes
-     * cannot both admit the last occupant.
-     */
-    private static final int CONTENDED_PLACES = 8;
-
     private static final int ROOMS_PER_SESSION = 500;
     private static final int SUBJECT_BYTES = 16 << 10;
 
@@ -155,16 +149,13 @@ public final class RoomLimits {
     /**
      * Refuses a new occupant if the room has reached the server-wide occupant limit. Each session counts as one occupant. A
      * component can always enter with one address, and its further addresses are treated like users.
-     *
-     * @return whether the caller must serialize this join with concurrent joins, because the room is nearly full and the
-     *     commit cannot check the limit
      */
-    public boolean checkOccupants(LiveRoom live, Room room, Jid user, String session) throws RoomException {
+    public void checkOccupants(LiveRoom live, Room room, Jid user, String session) throws RoomException {
         if (quota.isReserved(live, user)
                 && live.occupantsOfPeer(Occupant.peerSessionOf(session))
                         .findAny()
                         .isEmpty()) {
-            return false;
+            return;
         }
         long max = maxOccupants(tables);
         RoomRules rules = store.rules(live);
@@ -180,17 +171,8 @@ public final class RoomLimits {
                         .filter(each -> !rules.isServiceAccount(each.jid()))
                         .count()
                 : occupants.all().size();
-        if (tables.checksPreconditions()) {
-            RoomException.when(present >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
-            occupants.requireGrowthOfAtMost(max - present - 1);
-            return false;
-        }
-        boolean contended = max - present <= CONTENDED_PLACES;
-        // Joins that are still being committed also count towards the limit. Subtract a margin from them, because some
-        // may already be counted in "present", and double counting could make the room appear full.
-        long pending = Math.max(0, quota.pendingJoins(live) - CONTENDED_PLACES);
-        RoomException.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
-        return contended;
+        RoomException.when(present >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
+        occupants.requireGrowthOfAtMost(max - present - 1);
     }
 
     /** Refuses an account that has reached its limit of persistent rooms. */

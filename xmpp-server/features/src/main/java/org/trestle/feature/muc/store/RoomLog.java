@@ -31,9 +31,6 @@ public interface RoomLog {
      */
     CompletionStage<Tables.Outcome> append(Change change, ConnectedPeer sender);
 
-    /** See {@link Tables#checksPreconditions}. */
-    boolean checksPreconditions();
-
     /** Completes when this node has applied every change that was committed before the call. */
     CompletionStage<?> catchUp();
 

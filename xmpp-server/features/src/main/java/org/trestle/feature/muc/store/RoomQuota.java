@@ -15,7 +15,6 @@ import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.Occupant;
@@ -74,18 +73,6 @@ public final class RoomQuota {
     private final RoomMemoryAccounting ledger;
     private final Map<RoomMemoryPool, Counter> refusals = new EnumMap<>(RoomMemoryPool.class);
 
-    /**
-     * The number of joins that this node has submitted but not yet applied, by room. Guarded by the lock of
-     * {@link RoomMemoryAccounting}.
-     */
-    private final Map<String, Integer> pendingJoins = new HashMap<>();
-
-    /**
-     * Whether all nodes run a release that supports {@link Cluster#LEVEL_STORE_AND_QUOTAS}. The value is cached because it is
-     * read for every message.
-     */
-    private volatile boolean ownShare;
-
     private volatile Consumer<RoomMemoryPool> pressure = pool -> {};
 
     public RoomQuota(
@@ -104,22 +91,13 @@ public final class RoomQuota {
         }
     }
 
-    public ListenerRegistration follow() {
-        Runnable readLevel = () -> ownShare = cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
-        ListenerRegistration members = cluster.tables().watch("cluster", (before, after) -> readLevel.run());
-        readLevel.run();
-        return members;
-    }
-
     /**
      * Returns the total memory for rooms in bytes. It depends on the heap sizes of the cluster's nodes, and on the size
      * of the other replicated state.
      */
     private long capacity() {
         long share = cluster.tables().use(StateBudgets.STATE_ROOMS).limit();
-        // Double the limit until all nodes support resource limits (feature level 5). Before that level, the limit
-        // refers to the stored size of the rows. This class counts their heap usage, which is about twice as large.
-        return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;
+        return share == 0 ? DEFAULT_CAPACITY_BYTES : share;
     }
 
     /**
@@ -195,12 +173,6 @@ public final class RoomQuota {
         return ledger.payer(live.address().toString()).pool().isAnonymous();
     }
 
-    int pendingJoins(LiveRoom live) {
-        synchronized (ledger.lock) {
-            return pendingJoins.getOrDefault(live.address().toString(), 0);
-        }
-    }
-
     long historyBytes(LiveRoom live) {
         return ledger.historyBytes(live.address().toString());
     }
@@ -257,41 +229,38 @@ public final class RoomQuota {
     Runnable reserve(Change change, Priority priority, @Nullable String session) throws RoomException {
         synchronized (ledger.lock) {
             Map<Payer, Growth> growths = new HashMap<>(4);
-            String joined = measure(change, session, growths);
+            boolean joins = measure(change, session, growths);
             List<Charge> reserved = new ArrayList<>(2);
             for (Map.Entry<Payer, Growth> each : growths.entrySet()) {
                 Growth growth = each.getValue();
                 if (growth.bytes > 0) {
-                    check(each.getKey(), growth, priority, joined != null);
+                    check(each.getKey(), growth, priority, joins);
                     reserved.add(new Charge(each.getKey(), Kind.OTHER, growth.bytes));
                 }
                 if (growth.historyBytes > 0) {
                     reserved.add(new Charge(each.getKey(), Kind.HISTORY, growth.historyBytes));
                 }
             }
-            if (reserved.isEmpty() && joined == null) {
+            if (reserved.isEmpty()) {
                 return () -> {};
             }
-            store(reserved, joined, 1);
-            return () -> store(reserved, joined, -1);
+            store(reserved, 1);
+            return () -> store(reserved, -1);
         }
     }
 
-    private void store(List<Charge> charges, @Nullable String joined, int sign) {
+    private void store(List<Charge> charges, int sign) {
         synchronized (ledger.lock) {
             charges.forEach(charge -> ledger.add(charge, sign));
-            if (joined != null) {
-                pendingJoins.merge(joined, sign, (before, more) -> before + more == 0 ? null : before + more);
-            }
         }
     }
 
     /**
      * Computes how much additional memory the change charges to each quota, and adds these amounts to {@code growths}.
-     * Returns the room's address if {@code session} joins a room with this change, and otherwise null.
+     * Returns whether {@code session} joins a room with this change.
      */
-    private @Nullable String measure(Change change, @Nullable String session, Map<Payer, Growth> growths) {
-        String joined = null;
+    private boolean measure(Change change, @Nullable String session, Map<Payer, Growth> growths) {
+        boolean joins = false;
         for (Change.Op op : change.ops()) {
             if (!RoomStore.isRoomTable(op.table())
                     || (op.table().equals(RoomStore.EVENTS) && RoomStore.isTransient(op.key()))) {
@@ -308,11 +277,11 @@ public final class RoomQuota {
                 boolean occupant = after.kind() == Kind.OCCUPANT;
                 growth.smallUpdate &= occupant && before != null && op.value().length <= SMALL_OCCUPANT_ROW_BYTES;
                 if (occupant && before == null && session != null && store.occupant(room, session) == null) {
-                    joined = room;
+                    joins = true;
                 }
             }
         }
-        return joined;
+        return joins;
     }
 
     private static Growth count(Map<Payer, Growth> growths, String room, Charge charge, int sign) {

@@ -118,11 +118,7 @@ public final class InterestTracker {
         String[] parts = result.id().substring(ID_PREFIX.length() + 1).split("/", 2);
         Element info = result.type() == Iq.Type.RESULT ? result.child("query", DiscoInfo.INFO) : null;
         Jid from = result.from();
-        if (info == null
-                || from == null
-                || parts.length < 2
-                || parts[1].length() > EntityCapabilities.MAX_KEY_CHARS
-                || !store.isAvailable()) {
+        if (info == null || from == null || parts.length < 2 || parts[1].length() > EntityCapabilities.MAX_KEY_CHARS) {
             return;
         }
         String key = parts[1];
@@ -157,7 +153,7 @@ public final class InterestTracker {
     }
 
     private void onAvailable(UserSession session) {
-        EntityCapabilities capabilities = store.isAvailable() && !session.isClosed() ? capabilities(session) : null;
+        EntityCapabilities capabilities = session.isClosed() ? null : capabilities(session);
         if (capabilities == null
                 || session.get(HANDLED)
                         .equals(handled(
@@ -220,7 +216,7 @@ public final class InterestTracker {
     private void onRemoteStanza(Stanza stanza) {
         Jid from = stanza.from();
         Jid to = stanza.to();
-        if (from == null || to == null || !(to.bare() instanceof BareJid account) || !store.isAvailable()) {
+        if (from == null || to == null || !(to.bare() instanceof BareJid account)) {
             return;
         }
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
@@ -275,10 +271,8 @@ public final class InterestTracker {
      * account has just approved.
      */
     public void onSubscriberAdded(BareJid account, Jid contact) {
-        if (store.isAvailable()) {
-            notifier.interests(account, contact)
-                    .forEach((resource, interests) ->
-                            scheduler.background(resource, loop -> lastItems.send(account, resource, interests, loop)));
-        }
+        notifier.interests(account, contact)
+                .forEach((resource, interests) ->
+                        scheduler.background(resource, loop -> lastItems.send(account, resource, interests, loop)));
     }
 }

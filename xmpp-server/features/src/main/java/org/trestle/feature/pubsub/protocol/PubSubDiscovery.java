@@ -21,8 +21,6 @@ import org.trestle.protocol.form.Field;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.rsm.ResultSetPage;
-import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.AccountDiscoNodeProvider;
@@ -109,19 +107,11 @@ public final class PubSubDiscovery implements AccountDiscoNodeProvider {
 
     @Override
     public void describeNode(IqRequest request, String node) {
-        if (store.isAvailable()) {
-            runner.run(request, transaction -> describe(NodeRepository.personal(transaction), node, request));
-        } else {
-            request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND));
-        }
+        runner.run(request, transaction -> describe(NodeRepository.personal(transaction), node, request));
     }
 
     @Override
     public void listNodes(IqRequest request, List<Element> resources) {
-        if (!store.isAvailable()) {
-            request.answer(query(null, resources).build());
-            return;
-        }
         runner.run(request, transaction -> {
             LazyPresenceSubscriptions contacts = new LazyPresenceSubscriptions(context, transaction.account());
             Element.Builder query = query(null, resources);

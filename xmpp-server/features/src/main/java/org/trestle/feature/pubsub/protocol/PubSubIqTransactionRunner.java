@@ -86,12 +86,6 @@ public final class PubSubIqTransactionRunner {
 
     /** Runs a task after the sender's earlier requests, and answers the request with its result or failure. */
     void submit(IqRequest request, Function<Executor, CompletionStage<Optional<Element>>> task) {
-        if (!store.isAvailable()) {
-            request.refuse(StanzaError.of(
-                    Condition.SERVICE_UNAVAILABLE,
-                    "this function is available once all nodes of the cluster have been upgraded"));
-            return;
-        }
         UserSession session = scheduler.localSession(sender(request));
         CompletionStage<Optional<Element>> done = scheduler
                 .submit(requester(request), request.iq().footprint(), task)

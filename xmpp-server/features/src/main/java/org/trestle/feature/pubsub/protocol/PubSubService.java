@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.pubsub.model.PubSubNamespaces;
-import org.trestle.feature.pubsub.store.PubSubStore;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -24,23 +23,18 @@ public final class PubSubService implements ServiceDomainStanzaHandler {
     private static final String PREFIX = "pubsub.";
 
     private final FeatureContext context;
-    private final PubSubStore store;
     private final PubSubDispatcher dispatcher;
     private final PubSubDiscovery discovery;
 
-    public PubSubService(
-            FeatureContext context, PubSubStore store, PubSubDispatcher dispatcher, PubSubDiscovery discovery) {
+    public PubSubService(FeatureContext context, PubSubDispatcher dispatcher, PubSubDiscovery discovery) {
         this.context = context;
-        this.store = store;
         this.dispatcher = dispatcher;
         this.discovery = discovery;
     }
 
     @Override
     public boolean serves(String domain) {
-        return domain.startsWith(PREFIX)
-                && store.isAvailable()
-                && context.services().domains().test(domain.substring(PREFIX.length()));
+        return domain.startsWith(PREFIX) && context.services().domains().test(domain.substring(PREFIX.length()));
     }
 
     @Override

@@ -47,11 +47,6 @@ public final class PubSubStore {
         this.index = new PubSubIndexStore(cluster);
     }
 
-    /** Returns whether the persistent store can be used, which requires that every cluster node has one. */
-    public boolean isAvailable() {
-        return store.isAvailable();
-    }
-
     public PubSubIndexStore index() {
         return index;
     }

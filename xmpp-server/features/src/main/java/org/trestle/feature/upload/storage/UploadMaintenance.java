@@ -122,7 +122,7 @@ public final class UploadMaintenance implements AutoCloseable {
     private boolean run() throws IOException {
         queued.set(false);
         contents.peers.discardAbandoned();
-        if (!cluster.serving() || cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
+        if (!cluster.serving()) {
             return false;
         }
         long now = timers.nanos();
