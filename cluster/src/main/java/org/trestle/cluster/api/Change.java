@@ -7,9 +7,9 @@ import java.util.List;
  * Writes to replicated tables that are applied atomically in one log entry. Immutable.
  *
  * @param records bulk data that each node passes to its {@link CommittedStoreWriteSink} if the writes are applied, and that is not
- *     kept in the replicated state. Requires feature level 5
+ *     kept in the replicated state
  * @param recordTime when the records were submitted, in milliseconds since 1970
- * @param preconditions what must still be true of the rows that were read; see {@link Tables#checksPreconditions}
+ * @param preconditions what must still be true of the rows that were read
  */
 public record Change(List<Op> ops, List<byte[]> records, long recordTime, List<Precondition> preconditions) {
 
@@ -21,7 +21,7 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime, List<P
 
     /**
      * Value of {@link Op#expected()} for a row that stores a sequence number. The write is applied only if the row is
-     * absent or its number precedes the new one. The numbers have four bytes and wrap around. Requires feature level 5.
+     * absent or its number precedes the new one. The numbers have four bytes and wrap around.
      */
     public static final long EARLIER_NUMBER = Long.MAX_VALUE - 1;
 

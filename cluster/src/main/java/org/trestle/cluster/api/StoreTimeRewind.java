@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 /**
  * The one exception to the rule that the time of records never decreases. A change with records that writes this row sets
  * the {@linkplain LatestStoreWritePosition#time time} to its own. The row stays until the earlier records have been given
- * new dates. Requires feature level 7.
+ * new dates.
  *
  * @param time the time to which the store was set back, in milliseconds since 1970
  * @param sequence the last record before the rewind

@@ -33,22 +33,14 @@ public interface Tables {
     CompletionStage<Outcome> commit(Change change);
 
     /**
-     * Returns whether commits check {@link Change#preconditions}. Below feature level 8, they check only the versions of the
-     * rows that they write.
-     */
-    boolean checksPreconditions();
-
-    /**
      * Commits a change that takes effect only if {@code node} is still in its current epoch when the change is applied.
-     * A change that was delayed by a partition therefore cannot overwrite the changes of the node that took over. Below
-     * feature level 5 this is the same as {@link #commit}.
+     * A change that was delayed by a partition therefore cannot overwrite the changes of the node that took over.
      */
     CompletionStage<Outcome> commitInEpoch(NodeId node, Change change);
 
     /**
      * Makes the commits of the calling thread depend on the current epoch of {@code node}, until that thread closes the result. Once
-     * the epoch has ended, they fail with {@link ClusterUnavailableException}, even if the node is serving again. It has no
-     * effect below feature level 5.
+     * the epoch has ended, they fail with {@link ClusterUnavailableException}, even if the node is serving again.
      */
     ListenerRegistration bindToEpoch(NodeId node);
 

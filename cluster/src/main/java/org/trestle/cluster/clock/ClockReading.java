@@ -18,18 +18,13 @@ record ClockReading(
     private static final int BYTES = 4 * Long.BYTES;
     private static final long ABSENT = 0;
 
-    /** Decodes a reading. A member below feature level 7 sends only one time, which counts as its machine's. */
     static ClockReading decode(byte[] encoded) {
         ByteBuffer in = ByteBuffer.wrap(encoded);
         long first = in.getLong();
-        if (encoded.length < BYTES) {
-            return new ClockReading(Instant.ofEpochMilli(first), null, null, 0);
-        }
         return new ClockReading(
                 Instant.ofEpochMilli(in.getLong()), instant(in.getLong()), instant(first), in.getLong());
     }
 
-    /** The confirmed time comes first, because a member below feature level 7 deletes by the first number. */
     byte[] encode() {
         return ByteBuffer.allocate(BYTES)
                 .putLong(confirmed == null ? ABSENT : confirmed.toEpochMilli())

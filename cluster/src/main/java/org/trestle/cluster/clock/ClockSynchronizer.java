@@ -20,10 +20,7 @@ import org.trestle.cluster.clock.ClusterClock.MajorityBounds;
 
 /** Reads the other voters' clocks periodically, and corrects this node's {@link ClusterClock} with them. Thread-safe. */
 public final class ClockSynchronizer implements ClusterTime {
-    /** Members below feature level 7 use these subjects to find the time by which they delete messages and files. */
     private static final String SUBJECT = "store-expiry-time";
-
-    private static final String UPLOAD_SUBJECT = "upload-expiry-time";
 
     static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration STARTING_INTERVAL = Duration.ofMillis(500);
@@ -63,7 +60,6 @@ public final class ClockSynchronizer implements ClusterTime {
     /** Starts the comparisons. The only voter of a cluster has its time when this returns. */
     public void start() {
         cluster.rpc().register(SUBJECT, this::answer);
-        cluster.rpc().register(UPLOAD_SUBJECT, this::answer);
         cluster.onServing(serving -> {
             if (serving && !clock.isAgreed()) {
                 compare();

@@ -103,10 +103,6 @@ public final class BrokenLinkHandler {
     }
 
     private void round(Duration interval) {
-        if (!members.detectsPartialFailures() && rivals.isEmpty()) {
-            brokenLinks = List.of();
-            return;
-        }
         prober.round(interval);
         failingLinks = prober.failing();
         arbiter.round(interval);
@@ -279,8 +275,7 @@ public final class BrokenLinkHandler {
 
     private CompletionStage<Boolean> isFaultOfStandby(NodeId standby) {
         Duration failingFor = prober.failing().getOrDefault(standby, Duration.ZERO);
-        if (!members.detectsPartialFailures()
-                || (failingFor.isZero() && isHeard(standby, HEARD_WITHIN))
+        if ((failingFor.isZero() && isHeard(standby, HEARD_WITHIN))
                 || failingFor.compareTo(lease.multipliedBy(MAX_LEASES_FOR_REPAIR)) > 0) {
             return CompletableFuture.completedFuture(true);
         }

@@ -85,7 +85,6 @@ final class ExpiredLeaseRenewer {
         long leaseNanos = lease.lease().toNanos();
         boolean hasQuorum = status.lastQuorumContact() != 0 && now - status.lastQuorumContact() < leaseNanos / 2;
         return pausedNanos > 0
-                && members.detectsPartialFailures()
                 && now - lastQuorumNanos < MAX_OUTAGE.toNanos()
                 && now - lastQuorumNanos - pausedNanos < (hasQuorum ? 2 : 1) * leaseNanos;
     }

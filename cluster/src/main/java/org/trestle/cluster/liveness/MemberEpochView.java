@@ -22,11 +22,6 @@ public interface MemberEpochView {
         return "";
     }
 
-    /** Returns whether all members answer the requests that tell a pause or a broken link from the loss of a node. */
-    default boolean detectsPartialFailures() {
-        return true;
-    }
-
     /** Returns whether all members have this feature level. */
     default boolean hasLevel(int level) {
         return true;

@@ -162,8 +162,7 @@ public final class CertificateRenewer implements ClusterCertificates {
             install(trusting);
         }
         Instant now = host.timers().now();
-        boolean mayRenew = cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS;
-        if (mayRenew && trusting.needsRenewal(ca, now)) {
+        if (trusting.needsRenewal(ca, now)) {
             return renew(trusting, trusting.renewed(ca, now));
         }
         if (!List.of(identity.certificate()).equals(recorded.get(identity.node()))) {
@@ -244,9 +243,6 @@ public final class CertificateRenewer implements ClusterCertificates {
 
     /** Returns why the CA cannot be replaced now, or null if it can. */
     private @Nullable String obstacle(Map<NodeId, List<X509Certificate>> recorded) {
-        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
-            return "a member runs an earlier release; upgrade it first";
-        }
         if (!FormerMemberRow.all(host.tables()).isEmpty()) {
             return "members from before a takeover have not rejoined, and would lose their invitations; \"trestle site status\" shows what to do";
         }

@@ -33,9 +33,7 @@ public final class TableDiffProtocol {
     static final int ROWS_PER_RANGE = 500;
 
     /**
-     * The prefix that is added to the table name in a request that compares ranges of rows instead of single rows. A
-     * member that runs the first release takes the prefixed name for an unknown table and reports every range as
-     * missing. The joining node then falls back to comparing single rows.
+     * The prefix that is added to the table name in a request that compares ranges of rows instead of single rows.
      */
     private static final String RANGES_PREFIX = ".ranges/";
 

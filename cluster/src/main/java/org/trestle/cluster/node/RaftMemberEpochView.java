@@ -3,7 +3,6 @@ package org.trestle.cluster.node;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.liveness.MemberEpochView;
 import org.trestle.cluster.log.LogStatus;
@@ -43,11 +42,6 @@ record RaftMemberEpochView(NodeId self, ReplicatedLog log, ClusterState state) i
     @Override
     public boolean isIdle() {
         return state.isIdle();
-    }
-
-    @Override
-    public boolean detectsPartialFailures() {
-        return state.level() >= Cluster.LEVEL_READ_CONDITIONS;
     }
 
     @Override

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
@@ -46,12 +45,12 @@ record SiteTopology(
     @Override
     public Duration distance(NodeId member) {
         Duration measured = roundTrip.apply(member);
-        return measured == null || state.level() < Cluster.LEVEL_VERIFIED_DATA ? Duration.ZERO : measured;
+        return measured == null ? Duration.ZERO : measured;
     }
 
     @Override
     public boolean sharesFlushes() {
-        return state.level() >= Cluster.LEVEL_READ_CONDITIONS;
+        return true;
     }
 
     /**

@@ -129,7 +129,6 @@ public final class ClusterState implements StateMachine {
         } else if (command instanceof Command.WriteStaged staged) {
             StateMachineResult reply = StagedTableChangeApplier.apply(index, staged, tables);
             budget.level(level());
-            records.level(level());
             return reply;
         } else if (command instanceof Command.WriteStagedInEpoch write) {
             return nodes.current(write.node(), write.epoch()) ? run(index, write.staged()) : deposed(index);
@@ -210,7 +209,6 @@ public final class ClusterState implements StateMachine {
     private void limit() {
         budget.limit(nodes.members(), tables.table(ReplicatedStateMemoryBudget.TABLE));
         budget.level(level());
-        records.level(level());
     }
 
     /**

@@ -52,7 +52,7 @@ public final class MemberCommandSubmitter {
 
     /**
      * Like {@link #up}, for a process that was fenced. Its sessions await resumption on the node itself, unless it was
-     * declared lost. All members must have feature level 5.
+     * declared lost.
      */
     public CompletionStage<Result> recovered(MemberRecord member) {
         return submit(new Command.NodeRecovered(member));

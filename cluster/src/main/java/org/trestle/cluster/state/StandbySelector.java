@@ -25,9 +25,7 @@ import org.trestle.cluster.api.Tables;
  * it no longer qualifies, or it is in this node's site and one in another site appears.
  *
  * <p>The choice is stored in a replicated table, so all nodes use
- * the same standby when the node's epoch ends. No standby is chosen while any member is below
- * {@link FeatureLevel#STANDBY}, as after an upgrade from 0.1.0 until the last member has started, because the state
- * machine would not assign it the sessions.
+ * the same standby when the node's epoch ends.
  */
 public final class StandbySelector implements StandbyAssignment {
     /** The key prefix of standby records. It is part of the released storage format and must not change. */
@@ -130,7 +128,7 @@ public final class StandbySelector implements StandbyAssignment {
     private @Nullable Standby next(@Nullable Standby current) {
         NodeId own = self.get();
         NodeEpochs epochs = state.epochs();
-        if (state.level() < FeatureLevel.STANDBY || !epochs.up(own)) {
+        if (!epochs.up(own)) {
             return null;
         }
         boolean qualifies = current != null
@@ -259,7 +257,7 @@ public final class StandbySelector implements StandbyAssignment {
                 .map(MemberRecord::id)
                 .filter(node -> !node.equals(own) && acceptsReplicas(node))
                 .toList();
-        if (state.level() < FeatureLevel.STANDBY || candidates.isEmpty()) {
+        if (candidates.isEmpty()) {
             return true;
         }
         return hasStandby(own, candidates)

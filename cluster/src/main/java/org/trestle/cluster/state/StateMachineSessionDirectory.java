@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -172,10 +171,7 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
         String resource = from.resource();
         Command.Move move = new Command.Move(node, state.epochs().epoch(node), account, resource, from.session());
         return submission
-                .submit(
-                        state.level() >= Cluster.LEVEL_STORE_AND_QUOTAS
-                                ? new Command.MoveFrom(move, from.node(), from.waiting())
-                                : move)
+                .submit(new Command.MoveFrom(move, from.node(), from.waiting()))
                 .thenCompose(reply -> switch (reply.status()) {
                     case APPLIED -> CompletableFuture.completedFuture(Optional.ofNullable(binding(account, resource)));
                     case NOTHING -> CompletableFuture.completedFuture(Optional.<Binding>empty());

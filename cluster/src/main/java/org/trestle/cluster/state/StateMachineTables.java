@@ -13,7 +13,6 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -95,16 +94,9 @@ public final class StateMachineTables implements Tables {
         }
     }
 
-    @Override
-    public boolean checksPreconditions() {
-        return state.level() >= Cluster.LEVEL_READ_CONDITIONS;
-    }
-
-    /** Validates a change, and returns it in the form that all members understand. */
-    private Change prepare(Change change) {
+    private void validate(Change change) {
         checkDeclared(change);
         ReplicatedTableState.checkDistinct(change);
-        return change.preconditions().isEmpty() || checksPreconditions() ? change : change.withPreconditions(List.of());
     }
 
     @Override
@@ -112,8 +104,8 @@ public final class StateMachineTables implements Tables {
         return ReadSet.commit(change, this::write);
     }
 
-    private CompletionStage<Outcome> write(Change requested) {
-        Change change = prepare(requested);
+    private CompletionStage<Outcome> write(Change change) {
+        validate(change);
         Epoch epoch = boundEpoch.get();
         return submit(withRecords(
                 change,
@@ -124,18 +116,16 @@ public final class StateMachineTables implements Tables {
 
     @Override
     public ListenerRegistration bindToEpoch(NodeId node) {
-        if (state.level() >= Cluster.LEVEL_STORE_AND_QUOTAS) {
-            boundEpoch.set(new Epoch(node, state.epochs().epoch(node)));
-        }
+        boundEpoch.set(new Epoch(node, state.epochs().epoch(node)));
         return boundEpoch::remove;
     }
 
     @Override
-    public CompletionStage<Outcome> commitInEpoch(NodeId node, Change requested) {
-        if (state.level() < Cluster.LEVEL_STORE_AND_QUOTAS || boundEpoch.get() != null) {
-            return commit(requested);
+    public CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
+        if (boundEpoch.get() != null) {
+            return commit(change);
         }
-        Change change = prepare(requested);
+        validate(change);
         return submit(withRecords(
                 change, new Command.WriteInEpoch(node, state.epochs().epoch(node), change)));
     }
@@ -145,10 +135,7 @@ public final class StateMachineTables implements Tables {
     }
 
     private CompletionStage<Outcome> submit(Command command) {
-        if (command instanceof Command.WriteRecords && !state.records().isSupported()) {
-            return CommandSubmitter.fail("a member runs a release without a store; nothing was written");
-        }
-        boolean compresses = command instanceof Command.WriteRecords && state.level() >= Cluster.LEVEL_VERIFIED_DATA;
+        boolean compresses = command instanceof Command.WriteRecords;
         return (compresses ? submission.submitCompressed(command) : submission.submit(command))
                 .thenCompose(StateMachineTables::outcome);
     }
@@ -185,11 +172,7 @@ public final class StateMachineTables implements Tables {
     public CompletionStage<Outcome> commitStaged(String name, int pieces) {
         Command.WriteStaged staged = new Command.WriteStaged(name, pieces);
         Epoch epoch = boundEpoch.get();
-        if (epoch != null && checksPreconditions()) {
-            return submit(new Command.WriteStagedInEpoch(epoch.node(), epoch.number(), staged));
-        }
-        // Older members know only the command without an epoch, so an empty change checks the epoch directly before it.
-        return epoch == null ? submit(staged) : commit(Change.of().build()).thenCompose(current -> submit(staged));
+        return submit(epoch == null ? staged : new Command.WriteStagedInEpoch(epoch.node(), epoch.number(), staged));
     }
 
     private static CompletionStage<Outcome> done(Outcome outcome) {

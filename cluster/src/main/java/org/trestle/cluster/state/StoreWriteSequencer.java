@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Row;
@@ -21,7 +20,6 @@ final class StoreWriteSequencer {
 
     private final ReplicatedTableState tables;
     private volatile CommittedStoreWriteSink sink = CommittedStoreWriteSink.NONE;
-    private volatile boolean supported;
 
     /**
      * True while this class updates the {@link LatestStoreWritePosition} row for newly applied records. Any other change
@@ -40,18 +38,6 @@ final class StoreWriteSequencer {
 
     void sink(CommittedStoreWriteSink receiver) {
         sink = receiver;
-    }
-
-    void level(int level) {
-        supported = level >= Cluster.LEVEL_STORE_AND_QUOTAS;
-    }
-
-    /**
-     * Returns whether all members understand commands that carry records (bulk data for the {@link CommittedStoreWriteSink}).
-     * Thread-safe.
-     */
-    boolean isSupported() {
-        return supported;
     }
 
     /** Returns the command that submits a write together with the records of its change. Thread-safe. */

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.lang.reflect.Proxy;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -297,24 +296,6 @@ final class ClusterClockTest {
         members.get(1).stop();
         assertTrue(members.get(0).time.confirm().toCompletableFuture().isCompletedExceptionally());
         assertRight(false);
-    }
-
-    @Test
-    void membersOfThePreviousReleaseVoteAndReadTheConfirmedTime() {
-        while (members.size() < 3) {
-            Member old = new Member();
-            old.handler = request -> CompletableFuture.completedFuture(ByteBuffer.allocate(Long.BYTES)
-                    .putLong(trueTime().toEpochMilli())
-                    .array());
-            members.add(old);
-        }
-        Member upgraded = members.get(0);
-        upgraded.error = YEAR;
-        upgraded.start();
-        assertEquals(0, secondsAhead(upgraded.clock.now()));
-        assertEquals(
-                trueTime().toEpochMilli(),
-                ByteBuffer.wrap(upgraded.clock.reading().encode()).getLong());
     }
 
     @Test

@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.NodeAddress;
-import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
@@ -109,14 +108,7 @@ final class SiteTopologyTest {
     }
 
     @Test
-    void batchesAreNotPipelinedWhileAnOlderReleaseCouldLead() {
+    void theDistanceIsTheMeasuredRoundTrip() {
         assertEquals(Duration.ofMillis(20), viewOf(EAST_1).distance(WEST));
-        tables.commit(Change.of()
-                        .delete("cluster", "reached-level")
-                        .put("cluster", "level/" + EAST_2, new byte[] {'5'})
-                        .build())
-                .toCompletableFuture()
-                .join();
-        assertEquals(Duration.ZERO, viewOf(EAST_1).distance(WEST));
     }
 }

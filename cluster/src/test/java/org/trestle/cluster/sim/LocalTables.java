@@ -42,11 +42,6 @@ public final class LocalTables implements Tables {
     }
 
     @Override
-    public boolean checksPreconditions() {
-        return tables.checksPreconditions();
-    }
-
-    @Override
     public TableCatalog catalog() {
         return tables.catalog();
     }

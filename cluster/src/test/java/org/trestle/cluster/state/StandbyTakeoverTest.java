@@ -191,8 +191,7 @@ final class StandbyTakeoverTest {
         lost(A);
         machine.up(A, 1);
         acceptReplicas(A);
-        level(A, 1);
-        assertEquals(List.of("nobody", C.toString(), A.toString(), C.toString(), "nobody"), chosen);
+        assertEquals(List.of("nobody", C.toString(), A.toString(), C.toString()), chosen);
     }
 
     @Test

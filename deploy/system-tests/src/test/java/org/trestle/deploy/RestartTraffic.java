@@ -89,11 +89,6 @@ final class RestartTraffic implements AutoCloseable {
 
     /** Stops the traffic, and waits until each message has been delivered or returned. */
     void assertNothingLost(String what) throws InterruptedException {
-        assertOnlyBridgesLost(what, 0);
-    }
-
-    /** Like {@link #assertNothingLost}, but accepts the loss of up to this many stanzas between the call bridges. */
-    void assertOnlyBridgesLost(String what, int maxStanzas) throws InterruptedException {
         timer.shutdown();
         assertTrue(timer.awaitTermination(60, TimeUnit.SECONDS));
         bridges.stopSending();
@@ -101,7 +96,7 @@ final class RestartTraffic implements AutoCloseable {
                 Await.TIMEOUT,
                 () -> "everything has arrived: " + tracker.count() + " " + tracker.missing()
                         + "; lost between call bridges: " + lost(),
-                () -> tracker.count().missing() == 0 && lost() <= maxStanzas);
+                () -> tracker.count().missing() == 0 && lost() == 0);
         MessageTracker.Count count = tracker.count();
         System.out.println(what + ": " + count + "; lost between call bridges: " + lost()
                 + "; the highest latency of a message was "
