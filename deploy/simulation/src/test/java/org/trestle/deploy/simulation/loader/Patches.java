@@ -150,7 +150,7 @@ public final class Patches {
                     session -> new HashSet<>()),
             defect(Defect.REMOVED_CONTACTS_FORGOTTEN, "RecentContactChanges", "of", account -> List.of()),
             defect(Defect.OWN_CLOCK_BELIEVED, "ClusterClock", "recordTime", none -> Substitutes.now()),
-            defect(Defect.NO_LEASE, "ConnectorLeases", "isEnabled", none -> false),
+            defect(Defect.NO_LEASE, "LeaseRequest", "read", NOTHING),
             defect(Defect.NO_LEASE_FENCE, "LeaseFence", "discards", envelope -> false),
             defect(Defect.NO_LEASE_ERRORS, "OpenRequestTracker", "tick", NOTHING),
             defect(Defect.STANDBY_NOT_CHECKED, "Readiness", "mayReplaceHolder", none -> true),

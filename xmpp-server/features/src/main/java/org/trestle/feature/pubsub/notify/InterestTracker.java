@@ -57,7 +57,6 @@ public final class InterestTracker {
 
     private final FeatureContext context;
     private final FeatureServices services;
-    private final PubSubStore store;
     private final RemotePepInterestStore remote;
     private final EventNotifier notifier;
     private final LastItemSender lastItems;
@@ -83,7 +82,6 @@ public final class InterestTracker {
             PubSubScheduler scheduler) {
         this.context = context;
         this.services = context.services();
-        this.store = store;
         this.remote = remote;
         this.notifier = notifier;
         this.lastItems = new LastItemSender(context, store, notifier);
