@@ -108,9 +108,7 @@ public final class FinalInputBarrier {
     }
 
     private boolean mayBeBusy(NodeId node, String key) {
-        return node.equals(cluster.self())
-                ? busyHere(key).findAny().isPresent()
-                : cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
+        return !node.equals(cluster.self()) || busyHere(key).findAny().isPresent();
     }
 
     /** A node that is slow to answer may still have the input, so it counts as busy while it is up. */

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.handover;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,9 +27,6 @@ public record AdmissionRequestStore(Cluster cluster) {
 
     /** Records an admission. An instance that has connected after the log index of the request will be asked again. */
     public CompletionStage<?> add(String guest, String bridge, Element request, long askedAtIndex) {
-        if (cluster.level() < Cluster.LEVEL_FENCED_DELIVERY) {
-            return CompletableFuture.completedFuture(null);
-        }
         String instance = cluster.directory().attachments(bridge).stream()
                 .filter(each -> each.index() <= askedAtIndex)
                 .map(BridgeInstances::of)

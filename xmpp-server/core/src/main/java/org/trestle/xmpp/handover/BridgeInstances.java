@@ -45,7 +45,7 @@ public final class BridgeInstances {
     }
 
     boolean isEnabled(String domain) {
-        return hasHandover.test(domain) && cluster.level() >= Cluster.LEVEL_FENCED_DELIVERY;
+        return hasHandover.test(domain);
     }
 
     /** Returns whether the calls of a domain are recorded, and handed over in order. */

@@ -98,10 +98,6 @@ final class IncompleteRestarts {
 
     /** Adds this member's row to a change. A second restart must also restore what the first one has lost. */
     void begin(Change.Builder change, boolean returns, Set<String> working) {
-        // A member that is downgraded would never delete its row.
-        if (cluster.level() < Cluster.LEVEL_FENCED_DELIVERY) {
-            return;
-        }
         Set<String> services = new TreeSet<>(working);
         Restart earlier = own();
         if (earlier != null) {

@@ -260,13 +260,6 @@ final class RestartSlotTest {
     }
 
     @Test
-    void aMemberThatCanStillBeDowngradedWritesOnlyTheSlot() throws Exception {
-        level = Cluster.LEVEL_FENCED_DELIVERY - 1;
-        assertEquals(TAKEN, first.restart().attempt());
-        assertEquals(List.of(), new IncompleteRestarts(first.cluster).all());
-    }
-
-    @Test
     void aRestartWaitsForANodeThatAnOperatorHasDrained() throws Exception {
         new DrainingNodes(tables).add(first.id, timers.now());
 
