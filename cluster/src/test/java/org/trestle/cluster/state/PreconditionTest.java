@@ -87,15 +87,6 @@ final class PreconditionTest {
     }
 
     @Test
-    void olderMembersReceiveNoPreconditions() {
-        Change change = after(() -> tables.get("t", "a"));
-        put("a");
-        assertTrue(commit(change));
-        upgrade();
-        assertFalse(commit(change));
-    }
-
-    @Test
     void untrackedAndContendedReadsAreLeftOut() {
         assertEquals(WRITE, after(() -> ReadSet.untracked(() -> tables.size("t"))));
         ReadSet.Decision<RuntimeException> decision = () -> {

@@ -1,10 +1,9 @@
 package org.trestle.server;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeId;
 
@@ -13,17 +12,15 @@ final class AdoptionTest extends ReplicatedClusterFixture {
     @Test
     void aFailedAdoptionIsRepeated() throws Exception {
         String id = enabled(bob);
+        cluster.settleAll();
         loseNode(1);
         NodeId standby = cluster.node(2).self();
         cluster.log().stall(standby);
-        pass(11);
-        assertEquals(1, cluster.log().held(standby));
+        passUntil(() -> cluster.log().held(standby) > 0);
         cluster.log().failHeld(standby);
-        pass(1);
         assertTrue(isWaiting());
 
-        pass(11);
-        assertFalse(isWaiting());
+        passUntil(() -> !isWaiting());
         resumed(bob, 0, id, 0, 0);
     }
 
@@ -34,9 +31,12 @@ final class AdoptionTest extends ReplicatedClusterFixture {
                 .waiting();
     }
 
-    private void pass(int seconds) throws Exception {
-        cluster.settle();
-        cluster.timers.advance(Duration.ofSeconds(seconds));
-        cluster.settleAll();
+    /** Fails before the session would expire. */
+    private void passUntil(BooleanSupplier condition) throws Exception {
+        for (int seconds = 0; !condition.getAsBoolean(); seconds++) {
+            assertTrue(seconds < 25, "the standby has not tried to adopt the session");
+            cluster.timers.advance(Duration.ofSeconds(1));
+            cluster.settleAll();
+        }
     }
 }

@@ -11,6 +11,7 @@ import static org.trestle.server.RoomFixture.assertDone;
 import static org.trestle.server.RoomFixture.assertHas;
 import static org.trestle.server.RoomFixture.assertRefused;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -472,7 +473,9 @@ final class ComponentOccupantsTest extends PictureFixture {
         send(gateway, join(BEN, "Ben"));
         gateway.send(join(CID, "Cid"));
         assertEquals(22, nicknames().size());
-        pass(1);
+        cluster.timers.advance(Duration.ofMillis(500)); // This is the longest wait of one presence.
+        TestCluster.awaitCondition("Ben has joined", () -> nicknames().contains("Ben"));
+        cluster.settleAll();
         assertEquals(23, nicknames().size());
         receiver.writable(true);
         TestCluster.awaitCondition("Cid has joined", () -> nicknames().contains("Cid"));

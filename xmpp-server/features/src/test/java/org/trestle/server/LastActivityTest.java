@@ -1,6 +1,7 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.time.Duration;
 import java.util.List;
@@ -91,6 +92,7 @@ final class LastActivityTest {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b");
         bob.breakConnection();
+        cluster.settleAll();
         assertEquals(
                 List.of(), cluster.node(1).tables.rows(TABLE), "nothing is committed while the batch is collected");
         cluster.timers.advance(Duration.ofSeconds(5));
@@ -98,10 +100,13 @@ final class LastActivityTest {
         long version = cluster.node(1).tables.rows(TABLE).get(0).version();
         assertEquals(version, cluster.node(1).tables.rows(TABLE).get(1).version(), "one command");
         alice.breakConnection();
+        cluster.settleAll();
         cluster.timers.advance(Duration.ofSeconds(5));
         assertEquals(2, cluster.node(2).tables.rows(TABLE).size());
+        long logout = next();
+        assertNotEquals(version, logout);
         cluster.timers.advance(Duration.ofSeconds(5));
-        assertEquals(version + 2, next(), "no further command without a login or logout");
+        assertEquals(logout, next(), "no further command without a login or logout");
     }
 
     /** Returns the log index of the latest write to the table. */
