@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +122,18 @@ public final class TestCluster implements AutoCloseable {
                     .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
         withReplication();
+        formStandbyRing();
+    }
+
+    /** The first nodes have chosen their standbys before the last one existed. A real cluster corrects that within seconds. */
+    private void formStandbyRing() throws Exception {
+        for (Node node : nodes) {
+            while (!Objects.equals(node.standbys.preferredStandbyOf(node.id), node.standbys.standbyOf(node.id))) {
+                node.standbys.rebalance();
+                settle();
+            }
+        }
+        settle();
     }
 
     /** Records the current feature level, at which sessions are replicated. A new cluster already has it. */
