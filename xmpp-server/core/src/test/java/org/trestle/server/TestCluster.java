@@ -128,10 +128,10 @@ public final class TestCluster implements AutoCloseable {
     /** The first nodes have chosen their standbys before the last one existed. A real cluster corrects that within seconds. */
     private void formStandbyRing() throws Exception {
         for (Node node : nodes) {
-            while (!Objects.equals(node.standbys.preferredStandbyOf(node.id), node.standbys.standbyOf(node.id))) {
+            awaitCondition("the node has its preferred standby", () -> {
                 node.standbys.rebalance();
-                settle();
-            }
+                return Objects.equals(node.standbys.preferredStandbyOf(node.id), node.standbys.standbyOf(node.id));
+            });
         }
         settle();
     }

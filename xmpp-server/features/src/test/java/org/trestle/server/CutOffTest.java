@@ -3,6 +3,7 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -171,10 +172,10 @@ final class CutOffTest {
         alice.message(Message.Type.NORMAL, bob.jid.toString(), "normal");
         alice.expectNothing();
         lose(2);
-        assertEquals(
-                "to bob",
-                alice.expectError(Condition.RECIPIENT_UNAVAILABLE, bob.jid.toString())
-                        .id());
+        // The condition depends on whether the standby has ended Bob's session before the request is returned.
+        Iq refusal = alice.expectIq(Iq.Type.ERROR, "to bob");
+        assertEquals(bob.jid, refusal.from());
+        assertTrue(refusal.children().toString().contains("may or may not have been delivered"));
         alice.expectError(Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
         alice.expectNothing();
         standby.expectIq(Iq.Type.GET, "to cb1");
