@@ -17,7 +17,6 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
@@ -172,11 +171,13 @@ final class CutOffTest {
         alice.message(Message.Type.NORMAL, bob.jid.toString(), "normal");
         alice.expectNothing();
         lose(2);
-        // The condition depends on whether the standby has ended Bob's session before the request is returned.
-        Iq refusal = alice.expectIq(Iq.Type.ERROR, "to bob");
-        assertEquals(bob.jid, refusal.from());
-        assertTrue(refusal.children().toString().contains("may or may not have been delivered"));
-        alice.expectError(Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
+        // The order and the conditions depend on whether the standby has ended Bob's session before the stanzas are
+        // returned.
+        List<Stanza> errors = List.of(alice.expect(), alice.expect());
+        assertTrue(errors.stream().allMatch(each -> each.isError() && bob.jid.equals(each.from())), errors::toString);
+        Stanza request = errors.get(errors.get(0) instanceof Iq ? 0 : 1);
+        assertEquals("to bob", request.id());
+        assertTrue(request.children().toString().contains("may or may not have been delivered"));
         alice.expectNothing();
         standby.expectIq(Iq.Type.GET, "to cb1");
         standby.expectMessage("to the bridge");
