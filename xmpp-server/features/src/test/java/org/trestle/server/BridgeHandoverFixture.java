@@ -63,6 +63,7 @@ abstract class BridgeHandoverFixture {
     }
 
     void connect(String name, String link, int node) throws Exception {
+        cluster.settleAll(); // What the users have sent so far must find no instance.
         bridge = instance(name, link).attach(cluster.node(node), SECRET);
         receivedByBridge = 0;
     }

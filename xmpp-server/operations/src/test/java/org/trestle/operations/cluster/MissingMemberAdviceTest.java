@@ -50,7 +50,7 @@ final class MissingMemberAdviceTest {
             UNRESOLVED        |           | true  | false | DNS record
             UNRESPONSIVE      | SILENT    | true  | false | paused
             OTHER_NODE        |           | true  | false | xmpp cluster relocate
-            INCOMPATIBLE      | STOPPED   | true  | false | the same release
+            INCOMPATIBLE      | STOPPED   | true  | false | the newer of the two releases
             """)
     void adviceFollowsTheCause(
             DialFailure failure,
