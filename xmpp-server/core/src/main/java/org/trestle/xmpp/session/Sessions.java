@@ -1,8 +1,6 @@
 package org.trestle.xmpp.session;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -145,17 +143,6 @@ public final class Sessions implements AutoCloseable {
     CompletionStage<Void> publish(ClientSession session, byte[] attributes) {
         FullJid jid = session.address();
         return cluster.directory().update(jid.bareJid().toString(), jid.resource(), session.id(), attributes);
-    }
-
-    /** Returns the account's available sessions on all nodes. */
-    List<Binding> available(FullJid jid) {
-        List<Binding> available = new ArrayList<>();
-        for (Binding binding : cluster.directory().bindings(jid.bareJid().toString())) {
-            if (SessionAvailabilityCodec.isAvailable(binding)) {
-                available.add(binding);
-            }
-        }
-        return available;
     }
 
     /** Unregisters a session and leaves its directory entry in place. Runs on the session's event loop. */

@@ -128,12 +128,6 @@ public final class SessionPresenceTracker {
         }
     }
 
-    /** Tracks a sender whose presence a session gets from the cache. */
-    public void remember(PresenceSenderIdentity from, ClientSession session) {
-        track(from, session, null);
-        replicate(true, from, session);
-    }
-
     private boolean track(PresenceSenderIdentity from, ClientSession session, @Nullable Envelope envelope) {
         boolean isTracked = recorder.record(from, Watcher.of(session), envelope);
         if (!isTracked && endpoints.get(session.audience()) instanceof ClientSession current) {

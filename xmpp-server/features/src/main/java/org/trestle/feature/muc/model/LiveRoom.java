@@ -137,12 +137,6 @@ public final class LiveRoom {
         return room;
     }
 
-    /** Returns whether the room exists and awaits its initial configuration. */
-    public boolean isLocked() {
-        Room known = room;
-        return known != null && known.locked();
-    }
-
     public void room(@Nullable Room now) {
         Room before = room;
         room = now;
