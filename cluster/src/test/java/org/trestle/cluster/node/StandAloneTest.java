@@ -83,6 +83,17 @@ final class StandAloneTest {
         String refusal = assertThrows(LogException.class, () -> nodes.open(nodes.settings(data, 1)))
                 .getMessage();
         assertTrue(refusal.contains("has reached feature level " + later), refusal);
+        awaitFileThreads();
+    }
+
+    /** A node that fails to open saves its clock in the background, which must end before the directory is deleted. */
+    private void awaitFileThreads() throws InterruptedException {
+        String name = "cluster-files-" + nodes.settings(data, 1).name();
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (thread.getName().equals(name)) {
+                thread.join(10_000);
+            }
+        }
     }
 
     private int storedLevel() {
