@@ -1,13 +1,19 @@
 package org.trestle.server;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 
 /** A full JID is rebound on another node while stanzas are in flight to the previous session. */
 final class MovedJidTest {
@@ -46,9 +52,13 @@ final class MovedJidTest {
         alice.chat(BOB, "second");
         bob.expectMessage("second");
         cluster.node(1).jammed(false);
-        assertNotNull(bob.expectMessage("first").child("delay", "urn:xmpp:delay"));
-        // All of Carol's stanzas were in flight, so they arrive late but in order.
-        bob.expectMessage("from carol");
+        // The two senders have no order between them. All of Carol's stanzas were in flight, so they are late but in
+        // order.
+        Map<String, Stanza> late = Stream.of(bob.expect(), bob.expect())
+                .collect(Collectors.toMap(
+                        each -> each.child("body", "jabber:client").text(), each -> each));
+        assertEquals(Set.of("first", "from carol"), late.keySet());
+        assertNotNull(late.get("first").child("delay", "urn:xmpp:delay"));
         carol.chat(BOB, "again");
         bob.expectMessage("again");
         alice.chat(BOB, "third");
