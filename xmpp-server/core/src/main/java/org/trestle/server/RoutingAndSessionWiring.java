@@ -5,6 +5,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -349,7 +350,7 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
-        public @Nullable CompletionStage<?> prepareRequest(Iq request, Jid sender) {
+        public @Nullable CompletionStage<Optional<StanzaError>> prepareRequest(Iq request, Jid sender) {
             return router.prepareRequest(request, sender);
         }
 

@@ -164,6 +164,34 @@ final class CallRestorationTest extends BridgeHandoverFixture {
         assertEquals("outcast", program.affiliations.get("eve"));
     }
 
+    /** The bridge accepts the owner from its own configuration, but the cluster has never seen that role. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aBanThatCannotBeRecordedIsRefused(boolean isRateExceeded) throws Exception {
+        meet(Kind.STANDARD, "ann", "eve");
+        program.affiliations.put("boss", "owner");
+        program.ignoresRequests = true;
+        Element query = Element.parse("<query xmlns='" + MUC + "#admin'/>");
+        for (int i = 0; i < (isRateExceeded ? 700 : 200); i++) {
+            user(isRateExceeded ? "boss" : "stranger").send(Iq.of(Iq.Type.SET, null, CALL, "filler" + i, query));
+        }
+        cluster.settle();
+        user("boss").drained();
+        Element ban = Element.parse("<query xmlns='" + MUC + "#admin'><item jid='eve@" + TestCluster.DOMAIN
+                + "' affiliation='outcast'/></query>");
+        user("boss").send(Iq.of(Iq.Type.SET, null, CALL, "ban", ban));
+        cluster.settle();
+        assertReceived("boss", isRateExceeded ? "too many changes" : "unanswered requests");
+        assertTrue(atBridge().stream().noneMatch(each -> "ban".equals(each.id())));
+
+        program.ignoresRequests = false;
+        pass(200);
+        affiliate("boss", "eve", "outcast");
+        switchTo("b", newProgram());
+        assertEquals("outcast", program.affiliations.get("eve"));
+        assertEquals(Set.of("ann"), program.roles.keySet());
+    }
+
     @Test
     void theFirstParticipantDoesNotInheritTheRoomOfAnAbsentOwner() throws Exception {
         meet(Kind.STANDARD, "ann", "ben", "cy");
@@ -375,7 +403,7 @@ final class CallRestorationTest extends BridgeHandoverFixture {
             cluster.settle();
             if (!bridge.inbox.isEmpty()) {
                 atBridge().forEach(program::handle);
-                cluster.settleAll();
+                cluster.settle();
             }
         }
     }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -345,8 +346,15 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     }
 
     @Override
-    public final @Nullable CompletionStage<?> prepareRequest(Iq request) {
+    public final @Nullable CompletionStage<Optional<StanzaError>> prepareRequest(Iq request) {
         return willResend() ? null : context().router().prepareRequest(request, addressOf(request));
+    }
+
+    @Override
+    public final void refuse(Iq request, StanzaError error) {
+        if (!willResend()) {
+            context.router().refuse(request.withFrom(addressOf(request)), error, sequenceId(), sequenceNumber());
+        }
     }
 
     @Override

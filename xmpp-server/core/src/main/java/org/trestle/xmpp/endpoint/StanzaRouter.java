@@ -1,5 +1,6 @@
 package org.trestle.xmpp.endpoint;
 
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
@@ -32,7 +33,7 @@ public interface StanzaRouter {
     }
 
     /** Returns the stage for which a peer's request must wait, because it may change the settings of a call, or null. */
-    default @Nullable CompletionStage<?> prepareRequest(Iq request, Jid sender) {
+    default @Nullable CompletionStage<Optional<StanzaError>> prepareRequest(Iq request, Jid sender) {
         return null;
     }
 

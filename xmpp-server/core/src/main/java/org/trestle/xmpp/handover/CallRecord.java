@@ -232,12 +232,15 @@ final class CallRecord {
         return settings.isPrivileged(user) || (seat != null && seat.isPresent() && seat.isModerator());
     }
 
-    /** Notes a request that will change the settings if the bridge accepts it. Other users cannot use up the room for a moderator's. */
-    void onRequest(Jid sender, String id, Element query) {
+    /**
+     * Notes a request that will change the settings if the bridge accepts it. Other users cannot use up the room for a moderator's.
+     * Returns false if the request must not reach the bridge, because the record would not show its effect.
+     */
+    boolean onRequest(Jid sender, String id, Element query) {
         String key = keyOf(sender, id);
         String text = query.toString();
         if (text.equals(pending.get(key)) || seats.isEmpty()) {
-            return;
+            return true;
         }
         boolean isPrivileged = isPrivileged(sender);
         int added = key.length() + text.length();
@@ -249,9 +252,14 @@ final class CallRecord {
         if (added <= CallSettings.MAX_CHARS && total <= (isPrivileged ? MAX_PENDING_CHARS : CallSettings.MAX_CHARS)) {
             pending.put(key, text);
             lastRequest = now;
-        } else {
-            settings.hasGaps |= isPrivileged;
+            return true;
         }
+        // The sender's node may not have known the call yet if its creator is still joining, and has then refused
+        // nothing.
+        boolean leavesGap =
+                isPrivileged || (seats.containsKey(sender) && participants().isEmpty());
+        settings.hasGaps |= leavesGap;
+        return leavesGap;
     }
 
     boolean isPending(Jid sender, String id) {

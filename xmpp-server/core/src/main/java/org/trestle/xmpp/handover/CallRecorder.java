@@ -1,8 +1,10 @@
 package org.trestle.xmpp.handover;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
@@ -12,6 +14,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -23,6 +26,13 @@ import org.trestle.xmpp.endpoint.Endpoint;
 public final class CallRecorder {
     /** The new seats, and the requests without moderator rights, of one account or of one foreign domain. */
     private static final RateLimit ADDITIONS = new RateLimit(600, Duration.ofMinutes(1));
+
+    private static final StanzaError SENDER_IS_LIMITED = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the request was not sent to the call, because its sender has made too many changes; try again in a minute");
+    private static final StanzaError CALL_IS_FULL = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the request was not sent to the call, because the call's unanswered requests would exceed 16 KiB; try again later, or with fewer items");
 
     private final CallRecordStore records;
     private final BridgeInstances instances;
@@ -43,7 +53,10 @@ public final class CallRecorder {
         }
         Jid call = to.bare();
         if (stanza instanceof Iq iq) {
-            recordRequest(iq, user);
+            // The sender's node has recorded the request already, unless it did not know the call.
+            if (changesSettings(iq) && (records.isUpdating(call) || records.findWithoutSeats(call) != null)) {
+                record(iq, call, user);
+            }
         } else if (stanza instanceof Presence presence && presence.isAvailability()) {
             boolean isUpdating = records.isUpdating(call);
             Seat seat = records.findSeat(call, user);
@@ -63,25 +76,42 @@ public final class CallRecorder {
 
     /**
      * Records a request that may change a call's settings. The sender's node waits for the result before it sends the request, so that the
-     * loss of the bridge's node cannot hide the change. Returns null if there is nothing to record.
+     * loss of the bridge's node cannot hide the change. The result is the error for a request that could not be recorded: the bridge may
+     * accept senders whom the cluster does not know as moderators. Returns null if there is nothing to record.
      */
-    public @Nullable CompletionStage<?> recordRequest(Iq request, Jid sender) {
+    public @Nullable CompletionStage<Optional<StanzaError>> recordRequest(Iq request, Jid sender) {
         Jid call = request.to();
-        String namespace = request.type() == Iq.Type.SET ? request.content().firstNamespace() : null;
-        if (!(Muc.ADMIN.equals(namespace) || Muc.OWNER.equals(namespace))
-                || call == null
-                || call.local() == null
-                || call.resource() != null
-                || !instances.isOrdered(call.domain())) {
+        if (call == null || !changesSettings(request)) {
             return null;
         }
-        Element query = request.children().get(0);
         CallRecord known = records.find(call);
-        boolean isRecorded = known == null
-                ? records.isUpdating(call) && admits(sender)
-                : known.isPrivileged(sender) || known.isPending(sender, request.id()) || admits(sender);
+        if (known == null && !records.isUpdating(call)) {
+            return null;
+        }
+        boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, request.id()));
+        return isFree || admits(sender)
+                ? record(request, call, sender)
+                        .thenApply(isRecorded -> isRecorded ? Optional.empty() : Optional.of(CALL_IS_FULL))
+                : CompletableFuture.completedFuture(Optional.of(SENDER_IS_LIMITED));
+    }
+
+    private boolean changesSettings(Iq request) {
+        Jid call = request.to();
+        String namespace = request.type() == Iq.Type.SET ? request.content().firstNamespace() : null;
+        return (Muc.ADMIN.equals(namespace) || Muc.OWNER.equals(namespace))
+                && call != null
+                && call.local() != null
+                && call.resource() == null
+                && instances.isOrdered(call.domain());
+    }
+
+    private CompletionStage<Boolean> record(Iq request, Jid call, Jid sender) {
+        Element query = request.children().get(0);
         String id = request.id();
-        return isRecorded ? records.update(call, record -> record.onRequest(sender, id, query)) : null;
+        // An update that the store discards marks the record as incomplete, so its request may proceed too.
+        AtomicBoolean mayProceed = new AtomicBoolean(true);
+        return records.update(call, record -> mayProceed.set(record.onRequest(sender, id, query)))
+                .thenApply(committed -> mayProceed.get());
     }
 
     /**

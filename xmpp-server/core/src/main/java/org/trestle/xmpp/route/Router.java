@@ -3,6 +3,7 @@ package org.trestle.xmpp.route;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -351,7 +352,7 @@ public final class Router implements StanzaRouter {
     }
 
     @Override
-    public @Nullable CompletionStage<?> prepareRequest(Iq request, Jid sender) {
+    public @Nullable CompletionStage<Optional<StanzaError>> prepareRequest(Iq request, Jid sender) {
         return dependencies.handover().recorder().recordRequest(request, sender);
     }
 

@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint.order;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -17,6 +18,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 
 /**
@@ -86,10 +88,13 @@ public final class SenderStanzaSequencer {
             return null;
         }
 
-        /** Does the same for an IQ of the type {@code set}, but is not called again for it. */
-        default @Nullable CompletionStage<?> prepareRequest(Iq request) {
+        /** Does the same for an IQ of the type {@code set}, but is not called again for it. A result refuses the request. */
+        default @Nullable CompletionStage<Optional<StanzaError>> prepareRequest(Iq request) {
             return null;
         }
+
+        /** Is called instead of {@link #handle} if the preparation of a request has resulted in an error. */
+        default void refuse(Iq request, StanzaError error) {}
 
         /**
          * Completes when the standby has the journal entry of the stanza that is being received. Returns null if there
@@ -134,6 +139,8 @@ public final class SenderStanzaSequencer {
             @Nullable CompletionStage<?> journaled,
             CompletableFuture<Void> handled,
             List<CompletionStage<?>> work) {}
+
+    private record Preparation(Iq request, CompletableFuture<Optional<StanzaError>> refusal) {}
 
     /** An unfinished change, for which the stanzas with one of the {@code keys} wait. */
     private record Change(@Nullable List<Jid> keys, boolean isMessage, boolean isForEmptyRoom, int startTick) {}
@@ -192,7 +199,7 @@ public final class SenderStanzaSequencer {
     private boolean preparing;
 
     /** The request that is being prepared, or has been. */
-    private @Nullable Iq prepared;
+    private @Nullable Preparation prepared;
 
     private @Nullable CompletionStage<?> lastJournaled;
     private boolean awaitingFailover;
@@ -365,8 +372,12 @@ public final class SenderStanzaSequencer {
             if (preparing) {
                 return false;
             }
-            preparation = request.equals(prepared) ? null : sender.prepareRequest(request);
-            prepared = preparation == null ? null : request;
+            if (prepared != null && prepared.request.equals(request)) {
+                return true;
+            }
+            CompletionStage<Optional<StanzaError>> refusal = sender.prepareRequest(request);
+            prepared = refusal == null ? null : new Preparation(request, refusal.toCompletableFuture());
+            preparation = refusal;
         } else {
             return true;
         }
@@ -454,6 +465,15 @@ public final class SenderStanzaSequencer {
     }
 
     private void handle(Stanza stanza, StanzaPath path, @Nullable List<Jid> keys, Sender sender) {
+        Preparation preparation = prepared;
+        if (preparation != null && preparation.request.equals(stanza)) {
+            prepared = null;
+            Optional<StanzaError> refusal = preparation.refusal.getNow(Optional.empty());
+            if (refusal.isPresent()) {
+                sender.refuse(preparation.request, refusal.get());
+                return;
+            }
+        }
         List<CompletionStage<?>> work = path.mayCommit() ? new ArrayList<>(1) : null;
         currentWork = work;
         handlingMessage = path.usesLog() && !path.isExclusive();
