@@ -161,7 +161,7 @@ final class CallHistoryTest {
     private void until(Callable<Boolean> condition) throws Exception {
         while (!condition.call()) {
             cluster.timers.advance(Duration.ofMillis(250));
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 

@@ -73,7 +73,7 @@ final class HostedSpace implements AutoCloseable {
     /** Kills the bridge, and starts one with this name. */
     void replaceBridge(String name) throws Exception {
         bridge.peer.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         bridge = new Bridge(name);
         heartbeat();
     }

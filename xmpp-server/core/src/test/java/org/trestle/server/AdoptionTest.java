@@ -12,7 +12,7 @@ final class AdoptionTest extends ReplicatedClusterFixture {
     @Test
     void aFailedAdoptionIsRepeated() throws Exception {
         String id = enabled(bob);
-        cluster.settleAll();
+        cluster.settle();
         loseNode(1);
         NodeId standby = cluster.node(2).self();
         cluster.log().stall(standby);
@@ -36,7 +36,7 @@ final class AdoptionTest extends ReplicatedClusterFixture {
         for (int seconds = 0; !condition.getAsBoolean(); seconds++) {
             assertTrue(seconds < 25, "the standby has not tried to adopt the session");
             cluster.timers.advance(Duration.ofSeconds(1));
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 }

@@ -26,7 +26,7 @@ abstract class HandoverFixture extends ReplicatedClusterFixture {
         for (int step = 0; !condition.getAsBoolean(); step++) {
             assertTrue(step < MAX_STEPS, "the handover does not finish");
             cluster.timers.advance(STEP);
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 

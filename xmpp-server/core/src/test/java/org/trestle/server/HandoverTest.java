@@ -67,7 +67,7 @@ final class HandoverTest extends HandoverFixture {
         cluster.settle();
 
         CompletableFuture<Void> busy = new CompletableFuture<>();
-        destination.lanes.forEach(lane -> lane.execute(busy::join));
+        destination.lanes.forEach(lane -> TestEventLoops.block(lane, busy));
         try {
             long frames = cluster.frames();
             carol.chat(alice.jid.bare(), "second");

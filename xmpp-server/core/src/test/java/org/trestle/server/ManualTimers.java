@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.base.time.Timers;
@@ -14,7 +15,17 @@ public final class ManualTimers implements Timers {
     private record Task(long due, Runnable run) {}
 
     private final List<Task> tasks = new ArrayList<>();
+    private final Executor steps;
     private volatile long now;
+
+    public ManualTimers() {
+        this(Runnable::run);
+    }
+
+    /** @param steps runs each advance of the clock on the calling thread */
+    ManualTimers(Executor steps) {
+        this.steps = steps;
+    }
 
     @Override
     public long nanos() {
@@ -62,20 +73,24 @@ public final class ManualTimers implements Timers {
     }
 
     public void advance(Duration by) {
-        long end = now + by.toNanos();
-        for (Task next = due(end); next != null; next = due(end)) {
-            now = next.due;
-            next.run.run();
-        }
-        now = end;
+        steps.execute(() -> {
+            long end = now + by.toNanos();
+            for (Task next = due(end); next != null; next = due(end)) {
+                now = next.due;
+                next.run.run();
+            }
+            now = end;
+        });
     }
 
     /** Like {@link #advance}, but a periodic task runs once instead of once per period, so that days pass quickly. */
     public void jump(Duration by) {
-        now += by.toNanos();
-        for (Task next = due(now); next != null; next = due(now)) {
-            next.run.run();
-        }
+        steps.execute(() -> {
+            now += by.toNanos();
+            for (Task next = due(now); next != null; next = due(now)) {
+                next.run.run();
+            }
+        });
     }
 
     private Task due(long end) {

@@ -181,7 +181,7 @@ final class NodeLossTest {
         Peer alice = cluster.node(1).client("alice", "a");
         // The end of alice's session is in the log before her presence arrives at bob's node.
         CompletableFuture<Void> gate = new CompletableFuture<>();
-        cluster.node(2).lanes.forEach(lane -> lane.execute(gate::join));
+        cluster.node(2).lanes.forEach(lane -> TestEventLoops.block(lane, gate));
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
         alice.expectNothing();
         alice.breakConnection();
@@ -198,7 +198,7 @@ final class NodeLossTest {
         Peer alice = cluster.node(1).client("alice", "a");
         sendPresence(alice, bob.jid, bob);
         CompletableFuture<Void> gate = new CompletableFuture<>();
-        cluster.node(2).lanes.forEach(lane -> lane.execute(gate::join));
+        cluster.node(2).lanes.forEach(lane -> TestEventLoops.block(lane, gate));
         alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, bob.jid));
         alice.expectNothing();
         alice.breakConnection();
@@ -217,7 +217,7 @@ final class NodeLossTest {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer old = cluster.node(1).client("alice", "a");
         CompletableFuture<Void> gate = new CompletableFuture<>();
-        cluster.node(2).lanes.forEach(lane -> lane.execute(gate::join));
+        cluster.node(2).lanes.forEach(lane -> TestEventLoops.block(lane, gate));
         old.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
         old.expectNothing();
         Peer fresh = cluster.node(0).client("alice", "a");
@@ -256,7 +256,7 @@ final class NodeLossTest {
         cluster.declareLost(cluster.node(0));
         assertNull(alice.ended(), "a client that may resume elsewhere gets no stream error");
         assertNotNull(bridge.ended());
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(0, cluster.node(1).directory.size());
     }
 }

@@ -20,7 +20,7 @@ final class OutdatedReplicaTest extends ReplicatedClusterFixture {
         bob.chat(alice.jid, "1");
         bob.expectNothing();
         cluster.timers.advance(Duration.ofSeconds(12));
-        cluster.settleAll();
+        cluster.settle();
 
         Peer again = resumed(alice, node, id, 1, 0);
         again.expectMessage("1");

@@ -106,6 +106,17 @@ public final class Peer extends PeerInbox {
         this.loop = loop;
     }
 
+    @Override
+    void awaitIdle() {
+        TestEventLoops.awaitIdle(loop);
+    }
+
+    private <T> T await(CompletionStage<T> stage) throws Exception {
+        T result = TestCluster.await(stage);
+        awaitIdle();
+        return result;
+    }
+
     /** Returns whether the node regards this peer as stalled, which makes it an early victim when memory is short. */
     boolean isStalled() {
         return listener instanceof Endpoint endpoint && endpoint.memory().isStalled();
@@ -137,7 +148,7 @@ public final class Peer extends PeerInbox {
     }
 
     public BindResult bind(TestCluster.Node node, @Nullable String resource) throws Exception {
-        return login(node, resource).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return await(login(node, resource));
     }
 
     /** Starts binding a resource without waiting for the result. */
@@ -162,18 +173,17 @@ public final class Peer extends PeerInbox {
         String streamId = "stream-" + number;
         String digest = TestCluster.digest(streamId, secret);
         Connection stream = new Connection();
-        return CompletableFuture.supplyAsync(
+        return await(CompletableFuture.supplyAsync(
                         () -> node.core
                                 .components()
                                 .handshake(stream, jid.domain(), streamId, digest, connectorHandshake),
                         loop)
-                .thenCompose(stage -> stage)
-                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                .thenCompose(stage -> stage));
     }
 
-    /** Runs a task on the peer's event loop and waits for its result. */
+    /** Runs a task on the peer's event loop and waits for its result and its effects. */
     <T> T on(Supplier<T> task) throws Exception {
-        return CompletableFuture.supplyAsync(task, loop).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return await(CompletableFuture.supplyAsync(task, loop));
     }
 
     private void markSent() {
@@ -218,15 +228,13 @@ public final class Peer extends PeerInbox {
                         .text(Integer.toString(priority))
                         .build()));
         expectPresence(Presence.Type.AVAILABLE, jid);
-        // The task that echoes the presence then reads the roster. Wait for it, so that it sees no later change.
-        on(() -> true);
         return this;
     }
 
     /** Returns the next stanza without waiting, or null if there is none. */
     @Nullable
     public Stanza next() throws Exception {
-        on(() -> true);
+        awaitIdle();
         return inbox.poll();
     }
 
@@ -248,7 +256,7 @@ public final class Peer extends PeerInbox {
     /** Waits for the stream to end, and returns its stream error or null if there was none. */
     @Nullable
     public StreamError ended() throws Exception {
-        return ended.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return await(ended);
     }
 
     public boolean isEnded() {
@@ -306,7 +314,6 @@ public final class Peer extends PeerInbox {
             terminate(null, true);
             return true;
         });
-        on(() -> true);
         return this;
     }
 
@@ -317,7 +324,6 @@ public final class Peer extends PeerInbox {
             terminate(null, false);
             return true;
         });
-        on(() -> true);
         return this;
     }
 

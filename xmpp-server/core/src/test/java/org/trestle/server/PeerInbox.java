@@ -33,9 +33,13 @@ abstract class PeerInbox {
         this.jid = jid;
     }
 
+    /** Waits until the cluster has finished the work that caused what the test has just observed. */
+    abstract void awaitIdle();
+
     public Stanza expect() throws Exception {
         Stanza stanza = inbox.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(stanza, jid + " received no stanza in time");
+        awaitIdle();
         return stanza;
     }
 

@@ -188,7 +188,7 @@ final class SilentStandbyTest {
         node.startNewEpoch();
         Peer again = new Peer(cluster.loop(), bob.jid.bare());
         assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(1), again, bobs, 0));
-        cluster.settleAll();
+        cluster.settle();
         again.expectNothing();
     }
 }

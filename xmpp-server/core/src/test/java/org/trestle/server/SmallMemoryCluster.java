@@ -67,12 +67,12 @@ abstract class SmallMemoryCluster {
             for (Peer peer : peers) {
                 peer.closeStream();
             }
-            cluster.settleAll();
+            cluster.settle();
             // The standby takes over the sessions of a lost node, and then they expire like any other.
             for (int round = 0; round < 2; round++) {
                 cluster.timers.advance(RESUMPTION.plusSeconds(1));
-                cluster.settleAll();
-                cluster.settleAll();
+                cluster.settle();
+                cluster.settle();
             }
             for (TestCluster.Node node : cluster.nodes) {
                 if (!node.dead) {
@@ -137,7 +137,7 @@ abstract class SmallMemoryCluster {
         for (int i = 1; i <= count; i++) {
             from.send(new Message(type, to, null, null, null, Payload.of(body)));
             if (type == Message.Type.GROUPCHAT) {
-                cluster.settleAll();
+                cluster.settle();
             } else if (i % batch == 0 || i == count) {
                 cluster.settle();
             }

@@ -81,19 +81,12 @@ public final class TestCluster implements AutoCloseable {
     public static final String DOMAIN = "trestle.test";
     public static final long TIMEOUT_SECONDS = 90;
 
-    /**
-     * The event loops that a round trip passes: the client's, the link's, the recipient's, and the same on the way
-     * back. A stanza that waits for an earlier one passes its own loop several more times.
-     */
-    private static final int HOPS = 12;
-
-    private final MeteredEventLoops loops = new MeteredEventLoops(3);
-    private final MeteredEventLoops busLoops = new MeteredEventLoops(2);
+    private final TestEventLoops loops = new TestEventLoops();
     private final KeyDerivation derivation = new ReusingKeyDerivation();
     private final AtomicLong frames = new AtomicLong();
     private final TestFeatures features;
     private final SharedLog log = new SharedLog();
-    public final ManualTimers timers = new ManualTimers();
+    public final ManualTimers timers = new ManualTimers(loops::whilePaused);
 
     /** The event loops of servers with real sockets, if the bus must call back on them as the real one does. */
     final List<EventLoopGroup> serverLoops = new CopyOnWriteArrayList<>();
@@ -160,7 +153,7 @@ public final class TestCluster implements AutoCloseable {
     /** Turns the archives on or off, as {@code xmpp archive on} and {@code off} do. */
     public TestCluster archives(boolean on) throws Exception {
         await(ClusterWideSetting.ARCHIVES_OFF.set(node(0).tables, on ? null : true));
-        settleAll();
+        settle();
         return this;
     }
 
@@ -193,7 +186,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public EventLoop loop() {
-        return loops.next();
+        return loops.clients.next();
     }
 
     /** Returns the number of frames sent between nodes. */
@@ -203,48 +196,34 @@ public final class TestCluster implements AutoCloseable {
 
     /** Returns the bytes that the event loops have allocated. They also apply the log. */
     long allocatedBytes() {
-        return loops.allocatedBytes() + busLoops.allocatedBytes();
+        return loops.allocatedBytes();
     }
 
     public SharedLog log() {
         return log;
     }
 
-    /**
-     * Waits until all in-flight stanzas have arrived, by draining every client and bus event loop once per possible
-     * hop.
-     */
+    /** Waits until the event loops and the stores have finished all their work, including the batches that they delay. */
     public void settle() throws Exception {
-        for (int hop = 0; hop < HOPS; hop++) {
+        long tasks;
+        do {
+            tasks = loops.awaitIdle();
             for (Node node : nodes) {
-                node.records.drained().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                await(node.records.drained());
             }
-            for (EventLoopGroup group : List.of(loops, busLoops)) {
-                for (EventExecutor loop : group) {
-                    loop.submit(() -> {}).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-                }
-            }
-        }
-    }
-
-    /** Like {@link #settle}, but also waits for tasks that were delayed by a few milliseconds. */
-    public void settleAll() throws Exception {
-        for (EventLoopGroup group : List.of(loops, busLoops)) {
-            for (EventExecutor loop : group) {
-                loop.schedule(() -> {}, 5, TimeUnit.MILLISECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            }
-        }
-        settle();
+        } while (loops.awaitIdle() != tasks);
     }
 
     /** Crashes the node. It neither sends nor receives, and the other nodes have not noticed yet. */
     public void kill(Node node) {
+        loops.awaitIdle();
         node.dead = true;
         log.cut(node.id, true);
     }
 
     /** Isolates the node. Frames sent to it stay in flight until it is declared lost. */
     public void cutOff(Node node) {
+        loops.awaitIdle();
         node.cutOff = true;
         log.cut(node.id, true);
     }
@@ -265,6 +244,7 @@ public final class TestCluster implements AutoCloseable {
         nodes.stream()
                 .filter(sender -> sender != node)
                 .forEach(sender -> sender.lanes.get(0).execute(() -> sender.onReturned(node.id)));
+        loops.awaitIdle();
     }
 
     @Override
@@ -275,8 +255,8 @@ public final class TestCluster implements AutoCloseable {
             node.records.close();
         }
         derivation.close();
-        busLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        loops.bus.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        loops.clients.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     public static <T> T await(CompletionStage<T> stage) throws Exception {
@@ -335,7 +315,7 @@ public final class TestCluster implements AutoCloseable {
         final AtomicInteger questions = new AtomicInteger();
 
         private Node(int index, SessionLimits limits) throws Exception {
-            super(new NodeId("00000000000000a" + (index + 1)), List.of(busLoops.next(), busLoops.next()), frames);
+            super(new NodeId("00000000000000a" + (index + 1)), List.of(loops.bus.next(), loops.bus.next()), frames);
             end = log.end(id);
             state = log.join(id, records);
             ApplyBarrier others = log::everywhere;
@@ -499,7 +479,7 @@ public final class TestCluster implements AutoCloseable {
         public EventExecutor loop() {
             EventExecutor current = ThreadExecutorMap.currentExecutor();
             EventExecutorGroup group = current == null ? null : current.parent();
-            return group == loops || group == busLoops || serverLoops.contains(group) ? current : lanes.get(0);
+            return group == loops.clients || group == loops.bus || serverLoops.contains(group) ? current : lanes.get(0);
         }
 
         @Override

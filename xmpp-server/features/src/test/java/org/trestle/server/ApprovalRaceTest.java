@@ -16,13 +16,13 @@ final class ApprovalRaceTest extends ArchiveFixture {
         Peer gateway = node.component("cb1");
         assertNotSame(alice.loop, gateway.loop);
         Jid contact = Jid.of("user@cb1." + TestCluster.DOMAIN);
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(node.id);
         gateway.send(Presence.of(Presence.Type.SUBSCRIBE, contact, alice.jid.bare()));
         TestCluster.awaitCondition(
                 "the request is submitted", () -> cluster.log().held(node.id) == 1);
         CompletableFuture<Void> approved = new CompletableFuture<>();
-        gateway.loop.execute(approved::join);
+        TestEventLoops.block(gateway.loop, approved);
         try {
             cluster.log().release(node.id);
             alice.expectPresence(Presence.Type.SUBSCRIBE, contact);
@@ -36,7 +36,7 @@ final class ApprovalRaceTest extends ArchiveFixture {
 
         gateway.expectPresence(Presence.Type.SUBSCRIBED, alice.jid.bare());
         gateway.expectPresence(Presence.Type.AVAILABLE, alice.jid);
-        cluster.settleAll();
+        cluster.settle();
         assertNull(gateway.next());
     }
 }

@@ -63,7 +63,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         alice.chat(bob.jid, "archived");
         chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE);
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
-        cluster.settleAll();
+        cluster.settle();
         assertNull(bob.next());
         assertEquals(1, alice.handled());
 
@@ -80,7 +80,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         int entries = cluster.log().size();
         chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE).chat(bob.jid, "archived");
         bob.expectMessage("direct");
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(entries, cluster.log().size());
     }
 
@@ -89,7 +89,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         String id = enabled(bob);
         loseNode(1);
         chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE).chat(bob.jid, "archived");
-        cluster.settleAll();
+        cluster.settle();
 
         Peer resumed = resumed(bob, 2, id, 0, 0);
         resumed.expectMessage("direct");
@@ -107,7 +107,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         while (cluster.log().held(cluster.node(0).id) < 20) {
             assertTrue(System.nanoTime() < deadline, "not all messages were submitted while the first was in flight");
-            cluster.settleAll();
+            cluster.settle();
         }
         cluster.log().release(cluster.node(0).id);
     }
@@ -119,7 +119,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         cluster.log().stall(cluster.node(0).id);
         alice.chat(bob.jid, "first");
         chat(alice, bob.jid.toString(), "<body>last</body>" + NO_STORE).closeStream();
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().release(cluster.node(0).id);
         bob.expectMessage("first");
         reads(bob, "last");
@@ -130,13 +130,13 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         enabled(alice);
         cluster.log().stall(cluster.node(0).id);
         CompletableFuture<Integer> acknowledged = alice.chat(bob.jid, "pending").safe();
-        cluster.settleAll();
+        cluster.settle();
         assertFalse(acknowledged.isDone());
         assertNull(bob.next());
 
         alice.send(new Message(Message.Type.CHAT, bob.jid, null, "unsent", null, Peer.body("unsent")));
         while (cluster.log().held(cluster.node(0).id) < 2) {
-            cluster.settleAll();
+            cluster.settle();
         }
         cluster.log().timeOut(cluster.node(0).id);
         assertEquals(
@@ -250,7 +250,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         cluster.log().release(cluster.node(0).id);
 
         bob.expectMessage("committing");
-        cluster.settleAll();
+        cluster.settle();
         bob.expectNothing();
     }
 
@@ -272,7 +272,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
 
         bob.expectMessage("1");
         bob.expectMessage("2");
-        cluster.settleAll();
+        cluster.settle();
         assertEquals("21.", found(moved, ""));
     }
 
@@ -280,13 +280,13 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         String id = enabled(alice);
         TestCluster.Node node = cluster.node(0);
         cluster.timers.advance(RoutingAndSessionWiring.TICK);
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(node.id);
         alice.chat(bob.jid, "1");
         TestCluster.awaitCondition("the first is submitted", () -> cluster.log().held(node.id) == 1);
         alice.chat(bob.jid, "2");
         while (cluster.log().held(node.id) < 2) {
-            cluster.settleAll();
+            cluster.settle();
         }
         Peer moved = resumed(alice, 2, id, 0, 0);
         cluster.log().failFirst(node.id);
@@ -299,7 +299,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         String id = enabled(alice);
         TestCluster.Node node = cluster.node(0);
         cluster.timers.advance(RoutingAndSessionWiring.TICK);
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(node.id);
         alice.chat(bob.jid, "abandoned");
         TestCluster.awaitCondition(
@@ -312,7 +312,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         bob.expectMessage("later");
         cluster.log().release(node.id);
 
-        cluster.settleAll();
+        cluster.settle();
         bob.expectNothing();
     }
 
@@ -456,7 +456,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         cluster.timers.advance(Duration.ofMillis(100));
         cluster.settle();
         cluster.log().lag(cluster.node(0).id, false);
-        cluster.settleAll();
+        cluster.settle();
 
         Peer again = cluster.node(2).client("bob", "b").available(0);
         again.expectMessage("in flight");
@@ -469,7 +469,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         bob.expectMessage("received");
         bobLeaves();
         loseNode(1);
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(2).client("bob", "b").available(0).expectNothing();
     }
 
@@ -488,7 +488,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
 
         cluster.kill(cluster.node(1));
         cluster.declareLost(cluster.node(1));
-        cluster.settleAll();
+        cluster.settle();
 
         cluster.node(2).client("bob", "b").available(0).expectNothing();
     }
@@ -497,7 +497,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     void aMessageWhoseRecipientLeavesBeforeTheCommitIsStoredOffline() throws Exception {
         cluster.log().stall(cluster.node(0).id);
         alice.chat(bob.jid, "late");
-        cluster.settleAll();
+        cluster.settle();
         bobLeaves();
         cluster.log().release(cluster.node(0).id);
         alice.expectNothing();

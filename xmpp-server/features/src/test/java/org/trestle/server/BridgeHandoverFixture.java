@@ -63,7 +63,7 @@ abstract class BridgeHandoverFixture {
     }
 
     void connect(String name, String link, int node) throws Exception {
-        cluster.settleAll(); // What the users have sent so far must find no instance.
+        cluster.settle(); // What the users have sent so far must find no instance.
         bridge = instance(name, link).attach(cluster.node(node), SECRET);
         receivedByBridge = 0;
     }
@@ -90,7 +90,7 @@ abstract class BridgeHandoverFixture {
     }
 
     List<Stanza> received(Peer peer) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         List<Stanza> all = new ArrayList<>();
         peer.inbox.drainTo(all);
         return all;
@@ -100,7 +100,7 @@ abstract class BridgeHandoverFixture {
     abstract void keepAlive() throws Exception;
 
     void pass(long seconds) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         for (int step = 0; step < 2 * seconds; step++) {
             keepAlive();
             cluster.timers.advance(Duration.ofMillis(500));

@@ -43,7 +43,7 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
         bob = cluster.node(2).client("bob", "desk");
         for (Peer each : List.of(alice, bob)) {
             each.send(presence(each, Element.parse("<x xmlns='" + MUC + "'><password>open</password></x>")));
-            cluster.settleAll();
+            cluster.settle();
         }
         assertEquals(2, atBridge().size());
         announce(alice, bob);

@@ -39,7 +39,7 @@ final class CallQualityReportTest {
         calls = new LiveCallStore(cluster.node(0), cluster.timers::now, new SecureRandom());
         cluster.node(0).component("cb1");
         await(calls.hosts().register(new AvailableCallBridge("cb1." + TestCluster.DOMAIN, "i", "node", "mesh", 6)));
-        cluster.settleAll();
+        cluster.settle();
         call = await(calls.start("space"));
         bob = cluster.node(0).client("bob", "desk");
         members(List.of(new LiveCall.Member(bob.jid.bare().toString(), "Bob", false)));
@@ -52,7 +52,7 @@ final class CallQualityReportTest {
 
     private void members(List<LiveCall.Member> members) throws Exception {
         await(calls.update(call, current -> current.withMembers(members, cluster.timers.now())));
-        cluster.settleAll();
+        cluster.settle();
     }
 
     /** Returns the error condition, or "stored". */

@@ -102,7 +102,7 @@ final class ComponentDepartureTest extends PictureFixture {
 
         TestCluster.Node restarted = cluster.node(0);
         restarted.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(1, 1, saved)));
-        cluster.settleAll();
+        cluster.settle();
         restarted.lanes.get(0).execute(() -> restarted.onReturned(restarted.id));
 
         assertEquals(isBack ? 0 : 1, received(bridge, Presence.Type.UNAVAILABLE).size());
@@ -143,7 +143,7 @@ final class ComponentDepartureTest extends PictureFixture {
         send(alice, JOIN);
         CompletableFuture<Void> sessionEnded = new CompletableFuture<>();
         if (isBridgeLoopBusy) {
-            bridge.loop.execute(sessionEnded::join);
+            TestEventLoops.block(bridge.loop, sessionEnded);
         }
         try {
             cluster.log().stall(cluster.node(0).self());
@@ -299,7 +299,7 @@ final class ComponentDepartureTest extends PictureFixture {
                 presence(Presence.Type.AVAILABLE, bridge.jid, "outdated").withFrom(bob.jid);
         bob.endpoint().runLater(() -> cluster.node(0).core.router().route(late, bob.endpoint()));
         awaitAvailable(bridge, Map.of(bob.jid, "outdated"));
-        cluster.settleAll();
+        cluster.settle();
         pass(2);
         awaitAvailable(bridge, Map.of(bob.jid, "current"));
     }
@@ -327,7 +327,7 @@ final class ComponentDepartureTest extends PictureFixture {
         cluster.log().stall(cluster.node(0).id);
         alice.send(JOIN).chat(bridge.jid, "last");
         TestCluster.awaitCondition("the join is submitted", () -> cluster.log().held(cluster.node(0).id) > 0);
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(1).client("alice", "a");
         alice.ended();
 

@@ -45,7 +45,7 @@ final class ComponentLossTest {
     private void pass(int seconds) throws Exception {
         for (int i = 0; i < seconds; i++) {
             cluster.timers.advance(SECOND);
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 
@@ -70,7 +70,7 @@ final class ComponentLossTest {
     private Peer connectorWithPresence(int node) throws Exception {
         Peer peer = connector(node).send(Presence.of(Presence.Type.AVAILABLE, BRIDGE, alice.jid));
         alice.expectPresence(Presence.Type.AVAILABLE, BRIDGE);
-        cluster.settleAll();
+        cluster.settle();
         return peer;
     }
 
@@ -104,10 +104,10 @@ final class ComponentLossTest {
         Peer active = cluster.node(0).component("cb1");
         write(alice, 1, 20);
         expect(active, 1, 20);
-        cluster.settleAll();
+        cluster.settle();
         active.blockWrites();
         write(alice, 21, 30); // These reach the node.
-        cluster.settleAll();
+        cluster.settle();
         cluster.cutOff(cluster.node(0));
         write(alice, 31, 40); // These remain in flight.
         alice.send(Iq.of(
@@ -116,7 +116,7 @@ final class ComponentLossTest {
                 BRIDGE,
                 "who",
                 Element.of("query", "jabber:iq:version").build()));
-        cluster.settleAll();
+        cluster.settle();
         standby.expectNothing();
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
@@ -132,7 +132,7 @@ final class ComponentLossTest {
     void aStanzaThatWaitsForTheNextConnectionIsNotAcknowledged() throws Exception {
         alice.enable(true, 0);
         cluster.node(0).component("cb1");
-        cluster.settleAll();
+        cluster.settle();
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         write(alice, 1, 1);
@@ -149,11 +149,11 @@ final class ComponentLossTest {
     void aStoppingNodeOmitsAWaitingStanzaFromItsFinalAcknowledgement() throws Exception {
         alice.enable(true, 0);
         cluster.node(0).component("cb1");
-        cluster.settleAll();
+        cluster.settle();
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         write(alice, 1, 1);
-        cluster.settleAll();
+        cluster.settle();
         Supplier<Integer> finalCount = alice.management()::finalCount;
         assertEquals(1, alice.on(finalCount));
 
@@ -188,7 +188,7 @@ final class ComponentLossTest {
         Peer active = cluster.node(2).component("cb1");
         write(alice, 1, 1);
         expect(active, 1, 1);
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(cluster.node(2).id); // The connection stays in the directory.
         active.breakConnection();
         write(alice, 2, 2);
@@ -213,11 +213,11 @@ final class ComponentLossTest {
     void newStanzasWaitBehindUnconfirmedOnes() throws Exception {
         cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
-        cluster.settleAll();
+        cluster.settle();
         cluster.kill(cluster.node(0));
         Peer again = cluster.node(1).component("cb1");
         write(alice, 4, 6);
-        cluster.settleAll();
+        cluster.settle();
         again.expectNothing();
         cluster.declareLost(cluster.node(0));
         expect(again, 1, 6);
@@ -233,12 +233,12 @@ final class ComponentLossTest {
         Peer here = cluster.node(0).component("cb2");
         write(alice, 1, 3);
         expect(active, 1, 3);
-        cluster.settleAll();
+        cluster.settle();
         active.blockWrites();
         write(alice, 4, 30);
-        cluster.settleAll();
+        cluster.settle();
         write(here, 101, 130);
-        cluster.settleAll();
+        cluster.settle();
         active.breakConnection();
         write(alice, 31, 60);
         write(here, 131, 160);
@@ -261,19 +261,19 @@ final class ComponentLossTest {
     void aCallBridgeThatReconnectsInTimeMissesNothing() throws Exception {
         Peer first = cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
-        cluster.settleAll();
+        cluster.settle();
         first.breakConnection();
-        cluster.settleAll();
+        cluster.settle();
         write(alice, 4, 6);
         pass(8);
         alice.expectNothing();
         Peer second = cluster.node(1).component("cb1");
         write(alice, 7, 9);
         expect(second, 1, 9);
-        cluster.settleAll();
+        cluster.settle();
         cluster.kill(cluster.node(1));
         write(alice, 10, 12);
-        cluster.settleAll();
+        cluster.settle();
         cluster.declareLost(cluster.node(1));
         pass(8);
         write(alice, 13, 15);
@@ -286,7 +286,7 @@ final class ComponentLossTest {
     void stanzasAreBouncedIfTheCallBridgeDoesNotReconnect() throws Exception {
         cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
-        cluster.settleAll();
+        cluster.settle();
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         pass(5);
@@ -304,7 +304,7 @@ final class ComponentLossTest {
     void aLateErrorIsNotMistakenForADuplicate() throws Exception {
         alice.enable(true, 0);
         cluster.node(0).component("cb1").breakConnection();
-        cluster.settleAll();
+        cluster.settle();
         write(alice, 1, 100);
         alice.message(Message.Type.NORMAL, "cb2.trestle.test", "refused at once");
         alice.expectError(Condition.RECIPIENT_UNAVAILABLE, "cb2.trestle.test");
@@ -320,10 +320,10 @@ final class ComponentLossTest {
         cluster.log().stall(cluster.node(0).id);
         cluster.node(0).dropsFrames = frame -> true;
         first.breakConnection();
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(0).dropsFrames = frame -> false;
         cluster.log().release(cluster.node(0).id);
-        cluster.settleAll();
+        cluster.settle();
         write(alice, 1, 1);
         pass(2);
         alice.expectNothing();
@@ -334,7 +334,7 @@ final class ComponentLossTest {
     @Test
     void aCallBridgeThatEndsItsStreamIsGoneAtOnce() throws Exception {
         cluster.node(0).component("cb1").closeStream();
-        cluster.settleAll();
+        cluster.settle();
         write(alice, 1, 1);
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, BRIDGE.toString());
     }

@@ -109,8 +109,8 @@ final class ComponentOccupantsTest extends PictureFixture {
     }
 
     private List<Stanza> drain(Peer peer) throws Exception {
-        cluster.settleAll();
-        cluster.settleAll();
+        cluster.settle();
+        cluster.settle();
         List<Stanza> all = new ArrayList<>();
         peer.inbox.drainTo(all);
         return all;
@@ -475,7 +475,7 @@ final class ComponentOccupantsTest extends PictureFixture {
         assertEquals(22, nicknames().size());
         cluster.timers.advance(Duration.ofMillis(500)); // This is the longest wait of one presence.
         TestCluster.awaitCondition("Ben has joined", () -> nicknames().contains("Ben"));
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(23, nicknames().size());
         receiver.writable(true);
         TestCluster.awaitCondition("Cid has joined", () -> nicknames().contains("Cid"));

@@ -78,7 +78,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
         for (int i = 0; i < count; i++) {
             all.add(status(cluster.node(node).client("u" + i, "r"), "here"));
         }
-        cluster.settleAll();
+        cluster.settle();
         return all;
     }
 
@@ -99,7 +99,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
     }
 
     private Map<Jid, String> settledView(Peer peer) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         return view(peer);
     }
 
@@ -132,7 +132,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
         assertEquals(0, cluster.node(0).tables.size("of-account.rosters"));
 
         alice.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         others.get(39).expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
         others.get(39).expectNothing();
     }
@@ -148,7 +148,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
             status(bob, "busy " + i);
         }
         carol.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(0, alice.drained());
 
         bob.send(Iq.of(Iq.Type.RESULT, null, alice.jid, "later"));
@@ -218,7 +218,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
             } else {
                 expected.remove(other.closeStream().jid);
             }
-            cluster.settleAll();
+            cluster.settle();
         }
         Peer resumed = resumed(alice, 2, id, received.get(alice), handled);
         resumed.jid = alice.jid;
@@ -230,7 +230,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
     @Test
     void aNewNodeAsksForThePresenceThatItHasMissed() throws Exception {
         status(bob, "since yesterday");
-        cluster.settleAll();
+        cluster.settle();
         Peer late = status(cluster.addNode().client("u0", "r"), "here");
         assertEquals(Map.of(bob.jid, "since yesterday"), settledView(late));
     }
@@ -238,11 +238,11 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
     @Test
     void aNodeThatWasOutOfServiceRefreshesWhatItKnows() throws Exception {
         status(bob, "old");
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(2).serve(false);
         cluster.node(1).dropsFrames = frame -> true;
         status(bob, "new");
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(1).dropsFrames = frame -> false;
         cluster.node(2).startNewEpoch();
         pass(2);
@@ -253,12 +253,12 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
     void presenceThatIsTooLargeToKeepIsFetchedFromItsSession() throws Exception {
         String essay = "x".repeat(10_000);
         status(bob, essay);
-        cluster.settleAll();
+        cluster.settle();
         assertTrue(trackedBytes(0) < essay.length());
         assertEquals(Map.of(bob.jid, essay), settledView(status(alice, "here")));
         bob.closeStream();
         alice.expectPresence(Presence.Type.UNAVAILABLE, bob.jid);
-        cluster.settleAll();
+        cluster.settle();
         alice.expectNothing();
     }
 
@@ -275,11 +275,11 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
                 Element.of("block", "urn:xmpp:blocking").child(item).build()));
         bob.expectIq(Iq.Type.RESULT, "block");
         status(bob, "secret");
-        cluster.settleAll();
+        cluster.settle();
         alice.available(0);
         status(bob, "another secret");
         bob.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         alice.expectNothing();
     }
 
@@ -290,13 +290,13 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
         enabled(dave);
         roster(dave, "");
         dave.available(0);
-        cluster.settleAll();
+        cluster.settle();
         addMembers(List.of("dave"));
         Set<String> items = new HashSet<>();
         String version = "";
         int count = 2;
         while (items.size() < MEMBERS + 2) {
-            cluster.settleAll();
+            cluster.settle();
             List<Stanza> window = new ArrayList<>();
             dave.inbox.drainTo(window);
             assertTrue(
@@ -352,9 +352,9 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
     void aContactThatWasAddedAfterItsLoginIsSeenToLogOut() throws Exception {
         Peer carol = status(cluster.node(0).client("carol", "c"), "here");
         Peer dave = status(cluster.node(1).client("dave", "d"), "here");
-        cluster.settleAll();
+        cluster.settle();
         carol.send(Presence.of(Presence.Type.SUBSCRIBE, null, dave.jid.bare()));
-        cluster.settleAll();
+        cluster.settle();
         carol.drained();
         dave.send(Presence.of(Presence.Type.SUBSCRIBED, null, carol.jid.bare()));
         assertEquals(Map.of(dave.jid, "here"), settledView(carol));
@@ -362,7 +362,7 @@ final class ContactPresenceTest extends ReplicatedClusterFixture {
         cluster.log().stall(cluster.node(1).id);
         dave.send(Presence.of(Presence.Type.UNAVAILABLE, null, null));
         dave.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().release(cluster.node(1).id);
 
         assertEquals(Map.of(), settledView(carol));

@@ -144,9 +144,9 @@ final class CutOffTest {
         one.expectPresence(Presence.Type.AVAILABLE, two.jid);
         alice.chat(BOB, "received");
         one.expectMessage("received");
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofMillis(100));
-        cluster.settleAll();
+        cluster.settle();
 
         cluster.cutOff(cluster.node(2));
         alice.chat(BOB, "lost");

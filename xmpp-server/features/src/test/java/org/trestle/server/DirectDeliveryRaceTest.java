@@ -34,7 +34,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
     private Peer bobLogsInAgain() throws Exception {
         bobLeaves();
         Peer next = cluster.node(1).client("bob", "b");
-        cluster.settleAll();
+        cluster.settle();
         return next;
     }
 
@@ -45,7 +45,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         cluster.settle();
         cluster.node(0).barriersBlocked = true;
         send(alice, RESOURCE, body);
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(1, cluster.node(1).tables.rows(OFFLINE).size());
         loseNode(0);
         return resumed(alice, 2, id, 0, 0);
@@ -78,12 +78,12 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         String id = enabled(bob);
         loseNode(1);
         await(cluster.node(2).standbys.setAcceptsReplicas(false));
-        cluster.settleAll();
+        cluster.settle();
         assertFalse(alice.endpoint().context().replication().hasStandby());
 
         send(alice, RESOURCE, "buffered");
         CompletableFuture<Integer> acknowledged = alice.safe();
-        cluster.settleAll();
+        cluster.settle();
         assertFalse(acknowledged.isDone());
 
         resumed(bob, 2, id, 0, 0).expectMessage("buffered");
@@ -105,7 +105,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         Peer moved = resumed(alice, 2, sender, 0, 1);
         loseNode(1);
         send(moved, RESOURCE, "2");
-        cluster.settleAll();
+        cluster.settle();
 
         TestCluster.Node current = startsAfterTheMove ? cluster.addNode() : cluster.node(2);
 
@@ -118,12 +118,12 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         CompletableFuture<ResumeResult> result = bob.resuming(current, fresh, recipient, 0);
         TestCluster.awaitCondition("the move is submitted", () -> cluster.log().held(current.id) == 1);
         CompletableFuture<Void> busy = new CompletableFuture<>();
-        loop.execute(busy::join);
+        TestEventLoops.block(loop, busy);
         try {
             cluster.log().release(current.id);
-            settleBus(current);
+            cluster.settle();
             cluster.log().lag(previous.id, false);
-            settleBus(current);
+            cluster.settle();
         } finally {
             busy.complete(null);
         }
@@ -141,7 +141,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         cluster.node(0).secondAcks = new CompletableFuture<>();
         Peer moved = resumed(bob, 2, id, 0, 0);
         send(alice, RESOURCE, "new");
-        cluster.settleAll();
+        cluster.settle();
         assertNull(moved.next());
         cluster.node(0).secondAcks.complete(null);
         moved.expectMessage("new");
@@ -154,7 +154,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         cluster.node(0).secondAcks = new CompletableFuture<>();
         Peer moved = resumed(bob, 2, id, 0, 0);
         alice.send(Iq.of(Iq.Type.RESULT, null, bob.jid, "held")).chat(bob.jid, "archived");
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(0).secondAcks.complete(null);
         moved.expectIq(Iq.Type.RESULT, "held");
         moved.expectMessage("archived");
@@ -184,12 +184,6 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         moved.expectMessage("2");
     }
 
-    private static void settleBus(TestCluster.Node node) {
-        for (int hop = 0; hop < 4; hop++) {
-            node.lanes.forEach(lane -> lane.submit(() -> {}).syncUninterruptibly());
-        }
-    }
-
     @Test
     void aDirectMessageWaitsForAnOfflineMessageFromANodeThatIsBehindTheLog() throws Exception {
         Peer next = bobLogsInAgain();
@@ -199,7 +193,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
 
         send(alice, BOB, "stored");
         send(alice, RESOURCE, "direct");
-        cluster.settleAll();
+        cluster.settle();
         assertNull(next.next());
 
         cluster.log().release(cluster.node(0).id);
@@ -214,9 +208,9 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         cluster.node(1).jammed(true);
         send(alice, RESOURCE, "direct");
         send(alice, BOB, "stored");
-        cluster.settleAll();
+        cluster.settle();
         next.available(0);
-        cluster.settleAll();
+        cluster.settle();
 
         cluster.node(1).jammed(false);
         next.expectMessage("direct");
@@ -227,14 +221,14 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
     void anOfflineMessageDoesNotOvertakeABatchOfArchivedMessages() throws Exception {
         bobLeaves();
         alice.chat(bob.jid, "first");
-        cluster.settleAll();
+        cluster.settle();
         alice.on(
                 () -> { // The event loop handles these messages before it submits the batch.
                     alice.chat(bob.jid, "archived").chat(bob.jid, "batched");
                     send(alice, BOB, "stored");
                     return true;
                 });
-        cluster.settleAll();
+        cluster.settle();
 
         Peer next = cluster.node(1).client("bob", "b").available(0);
         for (String body : List.of("first", "archived", "batched", "stored")) {
@@ -261,7 +255,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
         cluster.settle();
 
         CompletableFuture<Void> busy = new CompletableFuture<>();
-        bob.endpoint().loop().execute(busy::join);
+        TestEventLoops.block(bob.endpoint().loop(), busy);
         try {
             node.jammed(false);
             next.expectMessage("1");

@@ -17,7 +17,7 @@ final class EvenReplicasTest extends ArchiveFixture {
     private void pass(int seconds) throws Exception {
         for (int i = 0; i < seconds; i++) {
             cluster.timers.advance(Duration.ofSeconds(1));
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 
@@ -25,7 +25,7 @@ final class EvenReplicasTest extends ArchiveFixture {
     private void withdrawAndReturn(int node) throws Exception {
         for (boolean accepts : List.of(false, true)) {
             await(cluster.node(node).standbys.setAcceptsReplicas(accepts));
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 

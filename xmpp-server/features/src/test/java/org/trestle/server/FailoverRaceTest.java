@@ -36,7 +36,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         loseNode(1);
         sendDirectly(alice, "buffered");
         CompletableFuture<Integer> acknowledged = alice.safe();
-        cluster.settleAll();
+        cluster.settle();
         assertFalse(acknowledged.isDone());
 
         resumed(bob, 2, id, 0, 0).expectMessage("buffered");
@@ -49,7 +49,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         String recipient = enabled(bob);
         loseNode(1);
         sendDirectly(alice, "1");
-        cluster.settleAll();
+        cluster.settle();
 
         Peer moved = resumed(alice, 2, sender, 0, 0);
         sendDirectly(moved, "1");
@@ -66,7 +66,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         String recipient = enabled(bob);
         loseNode(1);
         sendDirectly(alice, "1");
-        cluster.settleAll();
+        cluster.settle();
 
         Peer moved = new Peer(cluster.loop(), (BareJid) alice.jid.bare());
         CompletableFuture<ResumeResult> attempt = new CompletableFuture<>();
@@ -86,7 +86,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         assertEquals(1, await(alice.safe()));
 
         sendDirectly(resumed(alice, 2, id, 0, 1), "direct");
-        cluster.settleAll();
+        cluster.settle();
         assertNull(bob.next());
         cluster.log().lag(cluster.node(1).id, false);
         bob.expectMessage("archived");
@@ -127,7 +127,7 @@ final class FailoverRaceTest extends ArchiveFixture {
     void theStandbyKeepsAMessageThatItAppliesBeforeTheFirstSnapshot() throws Exception {
         cluster.log().lag(cluster.node(1).id, true);
         alice.chat(bob.jid, "early");
-        cluster.settleAll();
+        cluster.settle();
         String id = enabled(bob);
         loseNode(1);
 
@@ -143,7 +143,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.settle();
         cluster.kill(cluster.node(1));
         alice.chat(bob.jid, "collected");
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node standby = cluster.node(2);
         standby.jammed(true); // The client resumes before the standby has given up on the snapshot.
         cluster.declareLost(cluster.node(1));
@@ -153,7 +153,7 @@ final class FailoverRaceTest extends ArchiveFixture {
                 "the session has moved", () -> standby.directory.waiting().isEmpty());
         standby.jammed(false);
         assertInstanceOf(ResumeResult.Failed.class, await(attempt));
-        cluster.settleAll();
+        cluster.settle();
 
         standby.client("bob", "b").available(0).expectMessage("collected");
     }
@@ -165,9 +165,9 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.node(1).barriersBlocked = true;
         cluster.node(1).dropsFrames = FrameType::isReplication;
         alice.chat(bob.jid, "applied");
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofMillis(100));
-        cluster.settleAll();
+        cluster.settle();
 
         cluster.kill(cluster.node(1));
         Peer next = cluster.node(2).client("bob", "b").available(0);
@@ -179,7 +179,7 @@ final class FailoverRaceTest extends ArchiveFixture {
     void offlineMessagesAreNotRepeatedWhenTheirSessionMoves() throws Exception {
         bobLeaves();
         alice.chat(bob.jid, "offline");
-        cluster.settleAll();
+        cluster.settle();
         Peer next = cluster.node(1).client("bob", "b");
         String id = enabled(next);
         next.available(0).expectMessage("offline");
@@ -216,22 +216,22 @@ final class FailoverRaceTest extends ArchiveFixture {
     void aReplicaFollowsTheLogUntilItIsHandedOver() throws Exception {
         String id = enabled(bob);
         await(cluster.node(1).standbys.setAcceptsReplicas(false));
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node standby = cluster.node(2);
         assertEquals(standby.id, standby.standbys.standbyOf(cluster.node(0).id));
         standby.jammed(true); // The handover waits for the last frames of the lost node.
         loseNode(1);
         alice.chat(bob.jid, "before the move");
-        cluster.settleAll();
+        cluster.settle();
         bob.resuming(cluster.node(0), new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
         TestCluster.awaitCondition(
                 "the session has moved", () -> standby.directory.waiting().isEmpty());
         alice.chat(bob.jid, "during the move");
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofMillis(1)); // A queued stanza whose time is 0 counts as not sent yet.
         loseNode(0);
         standby.jammed(false);
-        cluster.settleAll();
+        cluster.settle();
 
         Peer resumed = resumed(bob, 2, id, 0, 0);
         resumed.expectMessage("before the move");
@@ -245,7 +245,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         String id = enabled(alice);
         loseNode(0);
         Peer moved = resumed(alice, 2, id, 0, 0);
-        cluster.settleAll();
+        cluster.settle();
         receiveAgain(delayed, 0, 1);
         sendDirectly(moved, "acknowledged");
         assertEquals(1, await(moved.safe()));
@@ -263,7 +263,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.settle();
         cluster.node(1).recover();
         alice.chat(bob.jid, "between");
-        cluster.settleAll();
+        cluster.settle();
 
         loseNode(1);
 
@@ -293,16 +293,16 @@ final class FailoverRaceTest extends ArchiveFixture {
         chat(alice, BOB, "<body>unacknowledged</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
         bob.expectMessage("unacknowledged");
         alice.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node host = cluster.node(1);
         cluster.log().stall(host.id);
         Peer next = cluster.node(2).client("bob", "b");
-        cluster.settleAll();
+        cluster.settle();
 
         cluster.log().failHeld(host.id);
-        cluster.settleAll();
+        cluster.settle();
         host.lanes.get(0).execute(() -> host.onReturned(host.id));
-        cluster.settleAll();
+        cluster.settle();
 
         next.available(0).expectMessage("unacknowledged");
     }
@@ -313,12 +313,12 @@ final class FailoverRaceTest extends ArchiveFixture {
         alice.chat(bob.jid.bare(), "unacknowledged");
         bob.expectMessage("unacknowledged");
         cluster.timers.advance(Duration.ofMillis(100)); // The sender's node learns that the message is replicated.
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(cluster.node(1).id);
         Peer next = cluster.node(2).client("bob", "b");
-        cluster.settleAll();
+        cluster.settle();
         loseNode(1);
-        cluster.settleAll();
+        cluster.settle();
 
         next.available(0).expectMessage("unacknowledged");
         next.expectNothing();
@@ -328,16 +328,16 @@ final class FailoverRaceTest extends ArchiveFixture {
     void anInitialPresenceWhoseCommitTimesOutStillDeliversTheOfflineMessages() throws Exception {
         bobLeaves();
         alice.chat(bob.jid, "offline");
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node node = cluster.node(1);
         Peer next = node.client("bob", "b");
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(node.id);
         next.send(Presence.of(Presence.Type.AVAILABLE, null, null));
         TestCluster.awaitCondition(
                 "the presence is submitted", () -> cluster.log().held(node.id) == 1);
         cluster.log().timeOut(node.id);
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().release(node.id);
 
         next.expectPresence(Presence.Type.AVAILABLE, next.jid);
@@ -348,23 +348,23 @@ final class FailoverRaceTest extends ArchiveFixture {
     void aSessionSurvivesTheFailureOfTheNodeThatIsRestoringIt() throws Exception {
         String id = enabled(bob);
         sendDirectly(alice, "before the move");
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node previous = cluster.node(1);
         Function<byte[], CompletionStage<byte[]>> handover = previous.answers.get("session-copy");
         previous.answers.put("session-copy", request -> new CompletableFuture<>());
         bob.resuming(cluster.node(2), new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
         awaitBobOn(cluster.node(2));
-        cluster.settleAll();
+        cluster.settle();
         sendDirectly(alice, "direct");
         alice.chat(bob.jid, "archived");
-        cluster.settleAll();
+        cluster.settle();
         for (int round = 0; round < 4; round++) { // The sender's node learns that both messages are replicated.
             cluster.timers.advance(Duration.ofMillis(100));
-            cluster.settleAll();
+            cluster.settle();
         }
         previous.answers.put("session-copy", handover);
         loseNode(2);
-        cluster.settleAll();
+        cluster.settle();
 
         Peer resumed = resumed(bob, 1, id, 0, 0);
         resumed.expectMessage("before the move");
@@ -385,7 +385,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         alice.chat(bob.jid, "during the move");
         loseNode(0);
         cluster.log().lag(cluster.node(1).id, false);
-        cluster.settleAll();
+        cluster.settle();
 
         resumed(bob, 2, id, 0, 0).expectMessage("during the move");
     }
@@ -394,7 +394,7 @@ final class FailoverRaceTest extends ArchiveFixture {
     void aStandbyThatIsFencedWhileItAdoptsASessionStillHandsItOver() throws Exception {
         String id = enabled(bob);
         sendDirectly(alice, "queued");
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node standby = cluster.node(2);
         standby.jammed(true); // The handover waits for the last frames of the lost node.
         loseNode(1);
@@ -405,7 +405,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.settle();
         standby.recover();
         standby.jammed(false);
-        cluster.settleAll();
+        cluster.settle();
 
         resumed(bob, 0, id, 0, 0).expectMessage("queued");
     }
@@ -421,7 +421,7 @@ final class FailoverRaceTest extends ArchiveFixture {
     void aSnapshotFromBeforeAMoveCanBeHandedOverAlthoughItArrivesLate() throws Exception {
         List<ByteBuf> snapshot = recordReplication(1);
         String id = enabled(bob);
-        cluster.settleAll();
+        cluster.settle();
         CompletableFuture<byte[]> asked = new CompletableFuture<>();
         cluster.node(1).answers.put("session-copy", request -> {
             asked.complete(request);
@@ -430,7 +430,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         CompletableFuture<ResumeResult> attempt =
                 bob.resuming(cluster.node(0), new Peer(cluster.loop(), bob.jid.bare()), id, 0);
         await(asked);
-        cluster.settleAll();
+        cluster.settle();
 
         receiveAgain(snapshot, 1, 2);
         loseNode(1);

@@ -93,7 +93,7 @@ final class FederatedArchiveTest extends ArchiveFixture {
     void anInboundMessageIsAcknowledgedAfterItsCommitAndArchivedOnce() throws Exception {
         cluster.log().stall(cluster.node(0).id);
         CompletionStage<?> acknowledged = new RemoteStream(alice, 1).send("1");
-        cluster.settleAll();
+        cluster.settle();
         assertFalse(acknowledged.toCompletableFuture().isDone());
 
         // The other server resumes its stream on the second node, and the first node's commit arrives late.

@@ -85,7 +85,7 @@ final class GroupRoomsTest extends PushFixture {
                 null,
                 Jid.of(ROOM + "/Bob"),
                 Element.parse("<x xmlns='http://jabber.org/protocol/muc'/>")));
-        cluster.settleAll();
+        cluster.settle();
         bob.send(Message.of(
                 Message.Type.GROUPCHAT,
                 null,
@@ -111,7 +111,7 @@ final class GroupRoomsTest extends PushFixture {
                 null,
                 Jid.of(ROOM + "/Bob"),
                 Element.parse("<x xmlns='http://jabber.org/protocol/muc'/>")));
-        cluster.settleAll();
+        cluster.settle();
         bob.send(Message.of(
                 Message.Type.GROUPCHAT,
                 null,

@@ -92,7 +92,7 @@ final class LastActivityTest {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b");
         bob.breakConnection();
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(
                 List.of(), cluster.node(1).tables.rows(TABLE), "nothing is committed while the batch is collected");
         cluster.timers.advance(Duration.ofSeconds(5));
@@ -100,7 +100,7 @@ final class LastActivityTest {
         long version = cluster.node(1).tables.rows(TABLE).get(0).version();
         assertEquals(version, cluster.node(1).tables.rows(TABLE).get(1).version(), "one command");
         alice.breakConnection();
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofSeconds(5));
         assertEquals(2, cluster.node(2).tables.rows(TABLE).size());
         long logout = next();

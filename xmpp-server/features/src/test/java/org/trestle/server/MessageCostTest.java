@@ -91,7 +91,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 RoomClients.configure(alice);
             }
         }
-        cluster.settleAll();
+        cluster.settle();
         occupants.forEach(Peer::drained);
         return occupants;
     }

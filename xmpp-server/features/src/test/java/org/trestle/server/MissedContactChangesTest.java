@@ -34,7 +34,7 @@ final class MissedContactChangesTest extends PictureFixture {
     }
 
     private void resumeAlice(boolean onNewNode) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         alice = resume(alice, id, onNewNode ? cluster.addNode() : cluster.node(2));
     }
 
@@ -85,7 +85,7 @@ final class MissedContactChangesTest extends PictureFixture {
         } else {
             bob.closeStream();
         }
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(1).dropsFrames = frame -> false;
         resumeAlice(onNewNode);
         awaitAvailable(alice, Map.of());

@@ -35,7 +35,7 @@ final class MissingComponentTest {
 
     private List<String> missingAfter(int seconds) throws Exception {
         for (int i = 0; i < seconds; i++) {
-            cluster.settleAll();
+            cluster.settle();
             alarms.now();
             cluster.timers.advance(Duration.ofSeconds(1));
         }

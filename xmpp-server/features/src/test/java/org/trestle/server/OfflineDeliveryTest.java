@@ -212,7 +212,7 @@ final class OfflineDeliveryTest extends OfflineFixture {
                 .findFirst()
                 .orElseThrow();
         expectAndConfirm(taker, "one", "two", "three");
-        cluster.settleAll();
+        cluster.settle();
         for (Peer peer : peers) {
             peer.expectNothing();
         }

@@ -75,8 +75,6 @@ abstract class OfflineFixture {
      * Expects the ping that a silent client gets after its offline messages. Answering it confirms that they were read.
      */
     Iq expectPing(Peer peer) throws Exception {
-        // A claim that is still in flight would start its timers after the time has passed.
-        cluster.settleAll();
         pass(peer, 36);
         Iq ping = assertInstanceOf(Iq.class, peer.expect());
         assertEquals(Iq.Type.GET, ping.type());

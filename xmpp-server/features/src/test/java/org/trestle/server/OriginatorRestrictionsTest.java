@@ -101,7 +101,7 @@ final class OriginatorRestrictionsTest extends RoomFixture {
                 pubsub + "'><publish node='news'><item><a xmlns='b'>words</a></item></publish></pubsub>")));
 
         reads(carol, "words");
-        cluster.settleAll();
+        cluster.settle();
         dave.expectNothing();
     }
 }

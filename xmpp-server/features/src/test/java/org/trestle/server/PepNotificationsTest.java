@@ -98,7 +98,7 @@ final class PepNotificationsTest extends PubSubFixture {
         String id = bob.peer.enable(true, 300);
         bob.online("n");
         await(bob.peer.safe());
-        cluster.settleAll();
+        cluster.settle();
         cluster.kill(cluster.node(1));
         cluster.declareLost(cluster.node(1));
         alice.set(publication("n", "1", VALUE));

@@ -50,8 +50,8 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
     /** Sends a stanza, and waits for its effects. */
     void send(Peer sender, Stanza stanza) throws Exception {
         sender.send(stanza);
-        cluster.settleAll();
-        cluster.settleAll();
+        cluster.settle();
+        cluster.settle();
     }
 
     void status(Peer sender, String text) throws Exception {
@@ -75,8 +75,8 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
     }
 
     List<Stanza> received(Peer peer) throws Exception {
-        cluster.settleAll();
-        cluster.settleAll();
+        cluster.settle();
+        cluster.settle();
         List<Stanza> all = received.computeIfAbsent(peer.jid, first -> new ArrayList<>());
         peer.inbox.drainTo(all);
         return all;

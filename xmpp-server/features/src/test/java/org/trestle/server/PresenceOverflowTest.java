@@ -46,7 +46,7 @@ final class PresenceOverflowTest extends PictureFixture {
         awaitAvailable(alice, Map.of(bob.jid, "here", phone.jid, "here"));
         loseNode(0);
         bob.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         pass(1);
         alice = resume(alice, id, cluster.node(2));
         awaitAvailable(alice, Map.of(phone.jid, "here"));
@@ -96,18 +96,18 @@ final class PresenceOverflowTest extends PictureFixture {
         Peer bridge = cluster.node(0).component("cb1");
         Peer sender = cluster.node(0).component("cb2");
         bridge.breakConnection();
-        cluster.settleAll();
+        cluster.settle();
         Element large =
                 Element.of("act", "urn:example").text("x".repeat(200_000)).build();
         Iq result = Iq.of(Iq.Type.RESULT, null, bridge.jid, "large", large);
         for (int i = 0; i < 180; i++) {
             sender.send(result);
         }
-        cluster.settleAll();
+        cluster.settle();
 
         Peer next = cluster.node(0).component("cb1");
         next.expectIq(Iq.Type.RESULT, "large");
-        cluster.settleAll();
+        cluster.settle();
         pass(2);
 
         awaitError(next, "repeat the unanswered requests");

@@ -244,7 +244,7 @@ final class PublicServiceTest {
             alice.chat(each, "question");
             each.until("question");
         }
-        site.cluster.settleAll();
+        site.cluster.settle();
 
         await(new CorrespondentCleaner(site.cluster.node(0).tables, Runnable::run)
                 .clean(List.of(former.jid), former.jid::equals));

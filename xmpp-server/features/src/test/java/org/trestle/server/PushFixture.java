@@ -44,9 +44,9 @@ abstract class PushFixture extends ReplicatedClusterFixture {
     }
 
     void advance(Duration time) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(time);
-        cluster.settleAll();
+        cluster.settle();
     }
 
     Iq expectPush() throws Exception {

@@ -52,7 +52,7 @@ final class PushNotificationsTest extends PushFixture {
                 .get();
         new IqRequester(alice).result(Iq.Type.SET, ALICE, enable(SERVICE, "phone", "s3cret"));
         alice.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         bob.chat(Jid.of(ALICE), "stored");
         expectPush();
         expectNoPush();
@@ -84,7 +84,7 @@ final class PushNotificationsTest extends PushFixture {
         sleep();
         bob.chat(alice.jid, "one").chat(alice.jid, "two").chat(alice.jid, "three");
         expectPush();
-        cluster.settleAll();
+        cluster.settle();
         service.expectNothing();
         bobSends(PROPOSAL);
         expectPush();
@@ -99,7 +99,7 @@ final class PushNotificationsTest extends PushFixture {
         for (int i = 0; i < 50; i++) {
             bobSends(PROPOSAL);
         }
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(4, service.drained());
     }
 
@@ -147,7 +147,7 @@ final class PushNotificationsTest extends PushFixture {
         requester.result(Iq.Type.SET, ALICE, "<disable xmlns='urn:xmpp:push:0' jid='" + SERVICE + "' node='phone'/>");
         sleep();
         service.send(revocation(service.jid, "revoked"));
-        cluster.settleAll();
+        cluster.settle();
         service.drained();
         bob.chat(alice.jid, "hello");
         expectNoPush();
@@ -157,7 +157,7 @@ final class PushNotificationsTest extends PushFixture {
     void onlyTheServiceCanRevokeARegistration() throws Exception {
         sleep();
         bob.send(revocation(bob.jid, "phone"));
-        cluster.settleAll();
+        cluster.settle();
         bob.chat(alice.jid, "hello");
         expectPush();
     }
@@ -199,7 +199,7 @@ final class PushNotificationsTest extends PushFixture {
         }
         sleep();
         bob.chat(alice.jid, "hello");
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(10, service.drained());
     }
 }

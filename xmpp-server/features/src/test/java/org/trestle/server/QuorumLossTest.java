@@ -77,7 +77,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         do {
             assertTrue(System.nanoTime() < end, "the condition did not become true");
-            cluster.settleAll();
+            cluster.settle();
         } while (!condition.getAsBoolean());
     }
 
@@ -87,11 +87,11 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         cluster.log().stall(node.id);
         stanzas.forEach(alice::send);
         await(() -> cluster.log().held(node.id) > 0);
-        cluster.settleAll();
+        cluster.settle();
         node.serve(false);
         cluster.settle();
         cluster.log().timeOut(node.id);
-        cluster.settleAll();
+        cluster.settle();
     }
 
     private void quorumReturns() throws Exception {
@@ -154,7 +154,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         cluster.log().cut(cluster.node(0).id, false);
         cluster.log().release(cluster.node(0).id);
 
-        cluster.settleAll();
+        cluster.settle();
         again.expectNothing();
     }
 
@@ -171,7 +171,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
 
         cluster.log().release(cluster.node(0).id);
 
-        cluster.settleAll();
+        cluster.settle();
         again.send(groupchat("end"));
         assertEquals(List.of(), transcript(bob));
     }
@@ -427,7 +427,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         assertInstanceOf(ResumeResult.Resumed.class, first.get());
 
         CompletableFuture<Void> busy = new CompletableFuture<>();
-        loop.execute(busy::join);
+        TestEventLoops.block(loop, busy);
         cluster.timers.advance(Duration.ofMillis(50));
         boolean replacedWhileLoopWasBusy = abandoned.isEnded();
         busy.complete(null);
@@ -448,7 +448,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         transcript(next);
 
         cluster.log().release(cluster.node(0).id);
-        cluster.settleAll();
+        cluster.settle();
 
         bob.send(groupchat("still here"));
         next.expectMessage("still here");

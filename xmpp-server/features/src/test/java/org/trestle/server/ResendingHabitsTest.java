@@ -61,7 +61,7 @@ final class ResendingHabitsTest extends ArchiveFixture {
         }
         String id = enabled(alice);
         cluster.timers.advance(Duration.ofSeconds(1)); // This confirms Alice's presence, for which the log would wait.
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(0).barriersBlocked = true;
         path.send(alice, "abc", "");
         if (path == Path.OFFLINE) {
@@ -136,10 +136,10 @@ final class ResendingHabitsTest extends ArchiveFixture {
         String id = enabled(alice);
         Peer carol = cluster.node(2).client("carol", "c");
         TestCluster.Node fenced = cluster.node(0);
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(2).cutOff = true;
         alice.message(Message.Type.HEADLINE, carol.jid.toString(), "a");
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(2).cutOff = false;
         cluster.declareLost(fenced);
         resumed(alice, 1, id, 0, 0).message(Message.Type.HEADLINE, carol.jid.toString(), "x");
@@ -147,7 +147,7 @@ final class ResendingHabitsTest extends ArchiveFixture {
 
         fenced.lanes.get(0).execute(() -> fenced.onReturned(cluster.node(2).id));
 
-        cluster.settleAll();
+        cluster.settle();
         carol.expectNothing();
         assertEquals(1, fenced.counted("xmpp.route.dropped", "why", "overtaken"));
     }
@@ -175,7 +175,7 @@ final class ResendingHabitsTest extends ArchiveFixture {
         TestCluster.awaitCondition("the commit waits", () -> cluster.log().held(paused.id) > 0);
         paused.leaseDecision = new CompletableFuture<>();
         cluster.log().failHeld(paused.id);
-        cluster.settleAll();
+        cluster.settle();
         assertNull(alice.next());
         if (keepsLease) {
             paused.leaseDecision.complete(null);

@@ -51,7 +51,7 @@ final class ResentStanzaTest extends ArchiveFixture {
     }
 
     private List<Stanza> errorsOf(Peer peer) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         return peer.inbox.stream().filter(Stanza::isError).toList();
     }
 
@@ -149,10 +149,10 @@ final class ResentStanzaTest extends ArchiveFixture {
         TestCluster.awaitCondition("the login is submitted", () -> cluster.log().held(cluster.node(2).id) == 1);
         Runnable applyLogin = cluster.log().commitBeforeSubmitterApplies(cluster.node(2).id);
         bob.ended();
-        cluster.settleAll();
+        cluster.settle();
         alice.send(iq(Iq.Type.RESULT, "direct"));
         send(alice, RESOURCE, "message");
-        cluster.settleAll();
+        cluster.settle();
 
         applyLogin.run();
 
@@ -171,11 +171,11 @@ final class ResentStanzaTest extends ArchiveFixture {
     @Test
     void theUnacknowledgedBacklogOfAReplacedSessionDoesNotFollowItsSuccessorsStanzas() throws Exception {
         enabled(alice);
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(cluster.node(0).id);
         chat(alice, RESOURCE, "<body>archived</body>");
         send(alice, RESOURCE, "waiting");
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(0, alice.handled());
         Peer next = cluster.node(2).client("alice", "a");
         alice.ended();
@@ -184,7 +184,7 @@ final class ResentStanzaTest extends ArchiveFixture {
 
         cluster.log().release(cluster.node(0).id);
         bob.expectMessage("archived"); // A command that has been submitted cannot be withdrawn.
-        cluster.settleAll();
+        cluster.settle();
         assertNull(bob.next());
     }
 
@@ -202,8 +202,8 @@ final class ResentStanzaTest extends ArchiveFixture {
         cluster.log().release(cluster.node(0).id);
         awaitEcho(first, "stalled");
         continueAfter(first, 3);
-        cluster.settleAll();
-        cluster.settleAll();
+        cluster.settle();
+        cluster.settle();
         assertNull(first.next());
 
         cluster.log().lag(cluster.node(2).id, false);
@@ -220,7 +220,7 @@ final class ResentStanzaTest extends ArchiveFixture {
                 Element.of("x", "http://jabber.org/protocol/muc").build()));
         first.message(Message.Type.GROUPCHAT, ROOM, "unlock");
         awaitEcho(first, "unlock");
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(cluster.node(0).id);
         first.message(Message.Type.GROUPCHAT, ROOM, "stalled");
         TestCluster.awaitCondition(
@@ -242,7 +242,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         Peer second = continueAfter(connector(2), 2).message(Message.Type.GROUPCHAT, ROOM, "stalled");
         awaitEcho(second, "stalled");
         cluster.log().failHeld(cluster.node(0).id);
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofMillis(100));
         assertEquals(List.of(), errorsOf(first));
         assertEquals(List.of(), errorsOf(second));
@@ -252,7 +252,7 @@ final class ResentStanzaTest extends ArchiveFixture {
     void aConnectorsFailedCommitIsRetried() throws Exception {
         Peer first = connectorWithStalledMessage();
         cluster.log().failHeld(cluster.node(0).id);
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofMillis(100));
         awaitEcho(first, "stalled");
         assertEquals(List.of(), errorsOf(first));
@@ -263,7 +263,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         Peer first = connectorWithStalledMessage();
         cluster.log().failHeld(cluster.node(0).id);
         awaitEcho(first.message(Message.Type.GROUPCHAT, ROOM, "later"), "later");
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofMillis(100));
         assertEquals(1, errorsOf(first).size());
     }
@@ -278,7 +278,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         ((ClientSession) alice.endpoint()).lifecycle().suspend();
 
         Peer next = cluster.node(2).client("bob", "b");
-        cluster.settleAll();
+        cluster.settle();
         next.expectNothing();
     }
 
@@ -320,10 +320,10 @@ final class ResentStanzaTest extends ArchiveFixture {
         send(continueAfter(bridge, 2), RESOURCE, "third");
         bob.expectMessage("third");
         enabled(cluster.node(1).client("bob", "b"));
-        cluster.settleAll();
+        cluster.settle();
         loseNode(1);
         Peer last = cluster.node(0).client("bob", "b");
-        cluster.settleAll();
+        cluster.settle();
 
         sendOvertakenStanzas(bridge);
         send(continueAfter(bridge, 3), RESOURCE, "fourth");
@@ -341,7 +341,7 @@ final class ResentStanzaTest extends ArchiveFixture {
                     "large",
                     Element.of("act", "urn:example").text("x".repeat(200_000)).build()));
         }
-        cluster.settleAll();
+        cluster.settle();
     }
 
     @Test
@@ -361,7 +361,7 @@ final class ResentStanzaTest extends ArchiveFixture {
 
     @Test
     void theSenderLearnsOfAnArchivedMessageThatNoNodeHadRoomToKeep() throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().lag(cluster.node(1).id, true);
         cluster.kill(cluster.node(1));
         for (int i = 0; i < 80; i++) {
@@ -391,13 +391,13 @@ final class ResentStanzaTest extends ArchiveFixture {
                                 : confirm.apply(request).whenComplete((range, failure) -> answered.complete(null)));
         alice.chat(bob.jid, "archived");
         bob.expectMessage("archived");
-        cluster.settleAll();
+        cluster.settle();
 
         cluster.timers.advance(Duration.ofMillis(600));
         TestCluster.await(answered);
-        cluster.settleAll();
+        cluster.settle();
         loseNode(1);
-        cluster.settleAll();
+        cluster.settle();
 
         assertEquals(List.of(), cluster.node(0).tables.rows(OFFLINE, ""));
     }
@@ -421,18 +421,18 @@ final class ResentStanzaTest extends ArchiveFixture {
         TestCluster.Node fenced = cluster.node(1);
         Peer remote = connector(0);
         Peer local = connector(1);
-        cluster.settleAll();
+        cluster.settle();
         fenced.dropsFrames = FrameType::isReplication;
         send(continueAfter(remote, 0), RESOURCE, "first");
-        cluster.settleAll();
+        cluster.settle();
         send(continueAfter(local, 0), RESOURCE, "first");
         send(local, RESOURCE, "second");
-        cluster.settleAll();
+        cluster.settle();
         cluster.declareLost(fenced);
         Peer moved = resumed(bob, 2, id, 0, 0);
 
         fenced.lanes.get(0).execute(() -> fenced.onReturned(fenced.id));
-        cluster.settleAll();
+        cluster.settle();
         send(continueAfter(remote, 0), RESOURCE, "first");
         send(remote, RESOURCE, "second");
 
@@ -458,7 +458,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         TestCluster.Node previous = cluster.node(1);
         Peer remote = connector(2);
         Peer local = connector(1);
-        cluster.settleAll();
+        cluster.settle();
         previous.dropsFrames = FrameType::isReplication;
         CompletableFuture<Void> asked = new CompletableFuture<>();
         previous.answers.put("session-copy", request -> {
@@ -466,14 +466,14 @@ final class ResentStanzaTest extends ArchiveFixture {
             return new CompletableFuture<>();
         });
         send(continueAfter(local, 0), RESOURCE, "first");
-        cluster.settleAll();
+        cluster.settle();
         Peer moved = new Peer(cluster.loop(), bob.jid.bare());
         CompletableFuture<?> resumption = bob.resuming(cluster.node(0), moved, id, 0);
         TestCluster.await(asked);
-        cluster.settleAll();
+        cluster.settle();
         send(local, RESOURCE, "second");
         loseNode(1);
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.awaitCondition("the session is restored", () -> {
             cluster.timers.advance(Duration.ofMillis(50));
             cluster.settle();
@@ -497,7 +497,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, null))
                 .expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
         CompletableFuture<Integer> acknowledged = alice.safe();
-        cluster.settleAll();
+        cluster.settle();
         assertNotNull(cluster.node(0)
                 .core
                 .sessions()

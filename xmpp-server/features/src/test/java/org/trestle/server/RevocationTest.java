@@ -100,7 +100,7 @@ final class RevocationTest extends RealServers {
     @EnumSource
     void everythingThatWasDerivedFromTheLoginEnds(Revocation revocation) throws Exception {
         done(accounts.admin(ALICE, true)); // Only an administrator's link creates an account.
-        cluster.settleAll();
+        cluster.settle();
         Wire sleeping = password(0, "phone", REQUEST_TOKEN + BIND2);
         String success = sleeping.until(SUCCESS).group();
         enablePush(sleeping, "phone");
@@ -153,7 +153,7 @@ final class RevocationTest extends RealServers {
         Wire again = password(1, "phone", BIND2);
         again.until(SUCCESS);
         enablePush(again, "phone");
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(Set.of(PHONE), pushDevices(), "a new login is valid");
     }
 
@@ -164,7 +164,7 @@ final class RevocationTest extends RealServers {
         done(store.linked().link(ALICE, new IdentityLink("https://id.example", "1"), change -> {}));
         DevicePasswordStore.Issued lost = done(passwords.issue(ALICE, "Phone", null));
         DevicePasswordStore.Issued kept = done(passwords.issue(ALICE, "Laptop", null));
-        cluster.settleAll();
+        cluster.settle();
         Wire laptop = authenticate(1, "PLAIN", "\0alice\0" + kept.secret(), "laptop", BIND2);
         laptop.until(SUCCESS);
         enablePush(laptop, "laptop");
@@ -181,7 +181,7 @@ final class RevocationTest extends RealServers {
         // A thief can claim to be any device, so the revocation must not depend on that name.
         Wire waiting = authenticate(1, "PLAIN", "\0alice\0" + lost.secret(), "laptop", "");
         waiting.until(SUCCESS);
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(2, pushDevices().size());
         ping(moved);
 
@@ -242,7 +242,7 @@ final class RevocationTest extends RealServers {
         assertEquals(
                 "result", iq(alice, "set", BOB, PUBSUB + "'><subscribe node='plans' jid='" + ALICE + "'/></pubsub>"));
         assertEquals("result", iq(alice, "get", BOB, items));
-        cluster.settleAll();
+        cluster.settle();
         List<AccessGrant> grants = memberships();
         assertEquals(
                 List.of("member", "member, subscriber"),
@@ -263,7 +263,7 @@ final class RevocationTest extends RealServers {
             }
         }
 
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(List.of(), memberships());
         Wire again = Wire.client(clients(1), "alice", "again");
         again.send(join.formatted("Again")).until("<registration-required");
@@ -308,7 +308,7 @@ final class RevocationTest extends RealServers {
         ping(phone);
         thief.until("<stream:error>");
         phone.send("</stream:stream>").until("</stream:stream>");
-        cluster.settleAll();
+        cluster.settle();
         Wire.client(clients(0), "bob", "desk")
                 .send("<message type='chat' to='" + ALICE + "'><body>hello</body></message>");
         String pushed = service.until("^.*<publish node='phone'").group();
@@ -336,7 +336,7 @@ final class RevocationTest extends RealServers {
                 .thenCompose(done -> accounts.passwdKeepingSessions(ALICE, "new"))
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);
-        cluster.settleAll();
+        cluster.settle();
         ping(desk);
     }
 
@@ -348,7 +348,7 @@ final class RevocationTest extends RealServers {
         enablePush(tablet, "tablet");
         tablet.send("</stream:stream>").until("</stream:stream>");
         Wire desk = Wire.client(clients(0), "alice", "desk");
-        cluster.settleAll();
+        cluster.settle();
 
         String list = desk.send("<iq type='set' id='l' to='trestle.test'>" + COMMAND + "list'/></iq>")
                 .until("<command .*</command>")
@@ -370,7 +370,7 @@ final class RevocationTest extends RealServers {
         desk.send(submit.formatted(PHONE)).until("status='completed'");
 
         phone.until("<stream:error><policy-violation");
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(
                 Set.of("desk", "tablet"),
                 devices().stream().map(Device::description).collect(Collectors.toSet()));
@@ -389,7 +389,7 @@ final class RevocationTest extends RealServers {
     }
 
     private List<Device> devices() throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         return new AccountDevices(cluster.node(0), accounts, PushCapability::devices).list(BareJid.of(ALICE));
     }
 

@@ -231,7 +231,7 @@ final class RoomClausesTest extends RoomFixture {
     @Test
     void absentUserIsNotifiedOfAnAffiliationChange() throws Exception {
         dave.available(0);
-        cluster.settleAll();
+        cluster.settle();
         assertDone(set(alice, admin("<item affiliation='member' jid='dave@trestle.test'/>")));
         assertEquals("member", item(reads(dave, "code='101'"), "affiliation"));
         assertDone(setting("roomadmins", "dave@trestle.test"));

@@ -49,7 +49,7 @@ final class RoomHistoryTest extends RoomFixture {
         assertEquals(List.of("in time"), bodies(enters(dave, "dave")));
         assertEquals(List.of("in time"), bodies(archive(alice, ROOM, "")));
         cluster.timers.advance(Duration.ofMillis(1));
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(List.of(), rowsWith("too late"));
         assertEquals(1, rowsWith("in time").size());
     }

@@ -63,7 +63,7 @@ final class RoomPrivateMessageArchiveTest extends ArchiveFixture {
         chat(alice, LOBBY + "/bob", "<body>1</body>" + MARK);
         List<String> ids = List.of(idBy(BOB, reads(bob, "<body>1")), idBy(BOB, reads(bob, "<body>1")));
         assertEquals(ids, List.of(idBy(BOB, reads(phone, "<body>1")), idBy(BOB, reads(phone, "<body>1"))));
-        cluster.settleAll();
+        cluster.settle();
         bob.expectNothing();
         phone.expectNothing();
         outside.expectNothing();

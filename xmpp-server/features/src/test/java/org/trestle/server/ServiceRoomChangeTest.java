@@ -22,7 +22,7 @@ final class ServiceRoomChangeTest extends ArchiveFixture {
     void createRoom() throws Exception {
         bridge = cluster.node(0).component("cb1");
         bridge.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/focus")));
-        cluster.settleAll();
+        cluster.settle();
         bridge.drained();
     }
 
@@ -40,7 +40,7 @@ final class ServiceRoomChangeTest extends ArchiveFixture {
     }
 
     private List<String> results() throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         return bridge.inbox.stream()
                 .filter(each -> each instanceof Iq iq && iq.type() == Iq.Type.RESULT)
                 .map(Stanza::id)
@@ -81,7 +81,7 @@ final class ServiceRoomChangeTest extends ArchiveFixture {
                 "ping",
                 Element.of("ping", "urn:xmpp:ping").build()));
 
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(List.of(), List.copyOf(bob.inbox));
         cluster.log().release(cluster.node(0).id);
         RoomFixture.upTo(bob, stanza -> "ping".equals(stanza.id()));
@@ -90,13 +90,13 @@ final class ServiceRoomChangeTest extends ArchiveFixture {
     @Test
     void aChangeIsNotSkippedBecauseAnOutdatedNodeFindsNothingToDo() throws Exception {
         affiliate(bridge, BOB, "owner");
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().lag(cluster.node(0).id, true);
         affiliate(bob, "one@example.com", "member");
-        cluster.settleAll();
+        cluster.settle();
 
         affiliate(bridge, "one@example.com", "none");
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().lag(cluster.node(0).id, false);
 
         assertEquals(List.of(BOB, "one@example.com"), results());

@@ -79,7 +79,7 @@ final class SessionCapacityTest {
             Peer elsewhere = cluster.node(1).client("alice", "a");
             String id = elsewhere.enable(true, 0);
             elsewhere.breakConnection();
-            cluster.settleAll();
+            cluster.settle();
             cluster.log().stall(node.id);
             CompletableFuture<BindResult> first = peer(cluster, "bob").login(node, null);
             CompletableFuture<BindResult> second = peer(cluster, "carol").login(node, null);
@@ -87,7 +87,7 @@ final class SessionCapacityTest {
             assertEquals(1, cluster.log().held(node.id), "one binding waits for the other");
 
             CompletableFuture<ResumeResult> resumed = elsewhere.resuming(node, peer(cluster, "alice"), id, 0);
-            cluster.settleAll();
+            cluster.settle();
             assertEquals(2, cluster.log().held(node.id), "the resumption does not wait");
 
             cluster.log().release(node.id);

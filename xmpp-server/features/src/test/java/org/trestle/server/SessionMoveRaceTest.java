@@ -54,11 +54,11 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         bob.resuming(next, newConnection(), id, 0);
         awaitSubmitted(next);
         cluster.log().commitBeforeSubmitterApplies(next.id);
-        cluster.settleAll();
+        cluster.settle();
         chat(carol, bob.jid.toString(), "<body>early</body><no-store xmlns='urn:xmpp:hints'/>");
         assertEquals(1, await(carol.safe()));
         loseNode(2);
-        cluster.settleAll();
+        cluster.settle();
 
         resumed(bob, 1, id, 0, 0).expectMessage("early");
     }
@@ -70,7 +70,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.log().stall(next.id);
         CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
         awaitSubmitted(next);
-        cluster.settleAll();
+        cluster.settle();
         CompletableFuture<Void> mayForget = next.processable;
         cluster.log().timeOut(next.id);
         assertInstanceOf(ResumeResult.NotNow.class, await(attempt));
@@ -93,7 +93,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         TestCluster.Node next = cluster.node(0);
         next.standbyAcksBlocked = true; // The node cannot record its next standby.
         await(cluster.node(1).standbys.setAcceptsReplicas(false));
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(next.id);
         bob.resuming(next, newConnection(), id, 0);
         awaitSubmitted(next);
@@ -139,7 +139,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
 
         loseNode(3);
         loseNode(0);
-        cluster.settleAll();
+        cluster.settle();
 
         assertEquals(List.of(), cluster.node(2).directory.bindings(BOB));
         assertEquals(List.of(), cluster.node(2).tables.rows(OFFLINE, ""));
@@ -156,7 +156,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         standby.recover();
 
         Peer next = standby.client("bob", "b");
-        cluster.settleAll();
+        cluster.settle();
         sendDirectly(alice, "new");
 
         next.expectMessage("new");
@@ -168,11 +168,11 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.addNode();
         loseNode(1);
         TestCluster.Node previous = cluster.node(2);
-        cluster.settleAll();
+        cluster.settle();
         NodeId standby = previous.standbys.standbyOf(previous.id);
         cluster.log().lag(standby, true);
         resumed(bob, 2, id, 0, 0);
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().lag(standby, false);
 
         CompletableFuture<byte[]> asked = new CompletableFuture<>();
@@ -207,7 +207,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.node(1).answers.put("session-has", hostsSession);
         Runnable apply = cluster.log().commitBeforeSubmitterApplies(next.id);
         chat(alice, bob.jid.toString(), "<body>early</body><no-store xmlns='urn:xmpp:hints'/>");
-        cluster.settleAll();
+        cluster.settle();
         assertNull(alice.next());
 
         apply.run();
@@ -243,7 +243,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     @Test
     void aSessionSurvivesAPreviousNodeThatIsUnreachableButStillCountsAsUp() throws Exception {
         String id = enabled(bob);
-        cluster.settleAll(); // The standby must have the replica before the move.
+        cluster.settle(); // The standby must have the replica before the move.
         TestCluster.Node next = cluster.node(0);
         cluster.log().stall(next.id);
         CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
@@ -253,7 +253,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
                 .replaceAll((subject, handler) ->
                         request -> CompletableFuture.failedFuture(new IllegalStateException("connection refused")));
         cluster.log().release(next.id);
-        cluster.settleAll();
+        cluster.settle();
         assertFalse(attempt.isDone());
         loseNode(1);
 
@@ -269,7 +269,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "once");
         bob.expectMessage("once");
-        cluster.settleAll();
+        cluster.settle();
         for (TestCluster.Node node : cluster.nodes) {
             await(node.standbys.setAcceptsReplicas(false));
         }
@@ -289,7 +289,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         enabled(next.client("dave", "d"));
         next.standbyAcksBlocked = true; // The node cannot record its next standby before the move.
         await(cluster.node(0).standbys.setAcceptsReplicas(false));
-        cluster.settleAll();
+        cluster.settle();
         assertNull(next.standbys.standbyOf(next.id));
         Function<byte[], CompletionStage<byte[]>> handover =
                 cluster.node(1).answers.get("session-copy");
@@ -301,7 +301,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
 
         cluster.log().lag(next.id, true);
         carol.chat(bob.jid, "before the snapshot");
-        cluster.settleAll();
+        cluster.settle();
         mayHandOver.complete(null);
         await(attempt);
         loseNode(2);
@@ -323,7 +323,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
             handover.apply(request).thenAccept(state::complete);
             return answer;
         });
-        cluster.settleAll();
+        cluster.settle();
         cluster.log().stall(next.id);
         CompletableFuture<ResumeResult> attempt =
                 bob.resuming(next, new Peer(alice.loop, (BareJid) bob.jid.bare()), id, 0);
@@ -335,7 +335,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.log().release(next.id);
         applied.complete(null);
         assertInstanceOf(ResumeResult.Resumed.class, await(attempt));
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.advance(Duration.ofSeconds(11)); // The standby no longer treats the move as unfinished.
         loseNode(0);
 
@@ -346,18 +346,18 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     void offlineMessagesAreDeletedAfterTheirSessionHasMovedAwayAndBack() throws Exception {
         bobLeaves();
         alice.chat(bob.jid, "offline");
-        cluster.settleAll();
+        cluster.settle();
         Peer next = cluster.node(1).client("bob", "b");
         String id = enabled(next);
         next.available(0).expectMessage("offline");
         await(next.safe());
         resumed(next, 2, id, 2, 1);
         resumed(next, 1, id, 2, 1);
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(1, cluster.node(0).tables.rows(OFFLINE, "").size());
 
         cluster.timers.advance(Duration.ofSeconds(2));
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(0, cluster.node(0).tables.rows(OFFLINE, "").size());
     }
 
@@ -369,7 +369,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     @ValueSource(booleans = {false, true})
     void aStanzaThatFollowsItsRecipientThroughTwoMovesIsNotOvertaken(boolean failsOver) throws Exception {
         String id = enabled(bob);
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node sender = cluster.node(0);
         CompletableFuture<ByteBuf> delayed = new CompletableFuture<>();
         sender.dropsFrames = frame -> FrameCodec.isStanza(frame) && delayed.complete(Unpooled.copiedBuffer(frame));
@@ -378,7 +378,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         CompletableFuture<Void> forwarded = new CompletableFuture<>();
         sender.secondAcks = forwarded;
         resumed(bob, 2, id, 0, 0);
-        cluster.settleAll();
+        cluster.settle();
         sender.secondAcks = CompletableFuture.completedFuture(null);
         if (failsOver) {
             loseNode(2);
@@ -386,7 +386,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         Peer moved = resumed(bob, 0, id, 0, 0);
 
         sendDirectly(alice, "second");
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(1).receiveDelayed(sender.id, await(delayed));
 
         moved.expectMessage("first");
@@ -397,11 +397,11 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     @Test
     void aSenderCatchesUpWithTheLogBeforeItFollowsAMove() throws Exception {
         String id = enabled(bob);
-        cluster.settleAll();
+        cluster.settle();
         TestCluster.Node sender = cluster.node(0);
         sender.secondAcks = new CompletableFuture<>();
         Peer moved = resumed(bob, 2, id, 0, 0);
-        cluster.settleAll();
+        cluster.settle();
         sendDirectly(alice, "held");
         cluster.log().lag(sender.id, true);
         await(cluster.node(1)
@@ -409,7 +409,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
                 .commit(Change.of().put("settings", "later", new byte[1]).build()));
 
         sender.secondAcks.complete(null);
-        cluster.settleAll();
+        cluster.settle();
         assertNull(moved.next());
 
         cluster.log().lag(sender.id, false);
@@ -419,10 +419,10 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     @Test
     void aHandoverWaitsForTheSessionsDirectStanzas() throws Exception {
         String id = enabled(bob);
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(0).jammed(true);
         chat(bob, alice.jid.toString(), "<body>first</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
-        cluster.settleAll();
+        cluster.settle();
         long start = System.nanoTime();
 
         CompletableFuture<Long> waited =
@@ -448,10 +448,10 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     void directedPresenceDuringAnInterruptedMoveEndsWithItsSender() throws Exception {
         String id = enabled(bob);
         Peer carol = cluster.node(2).client("carol", "c");
-        cluster.settleAll();
+        cluster.settle();
         beginMoveWithoutState(cluster.node(2), id);
         carol.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
-        cluster.settleAll();
+        cluster.settle();
         loseNode(2);
 
         Peer moved = resumed(bob, 1, id, 0, 0);
@@ -463,16 +463,16 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     void aStandbyThatIsChosenDuringAMoveGetsTheStanzasSinceThatMove() throws Exception {
         String id = enabled(bob);
         TestCluster.Node next = cluster.node(2);
-        cluster.settleAll();
+        cluster.settle();
         beginMoveWithoutState(next, id);
         sendDirectly(alice, "before");
-        cluster.settleAll();
+        cluster.settle();
 
         await(cluster.node(0).standbys.setAcceptsReplicas(false));
         TestCluster.awaitCondition(
                 "the next standby is on record", () -> cluster.node(1).id.equals(next.standbys.standbyOf(next.id)));
         sendDirectly(alice, "after");
-        cluster.settleAll();
+        cluster.settle();
         loseNode(2);
 
         Peer moved = resumed(bob, 1, id, 0, 0);
@@ -483,16 +483,16 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     @Test
     void aSessionSurvivesANodeThatFailsWhileItChangesToAStandbyInAnotherSite() throws Exception {
         String id = enabled(bob);
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(0).jammed(true); // The next standby gets no replica.
         Change.Builder sites = Change.of();
         for (int node = 0; node < 3; node++) {
             Sites.record(sites, cluster.node(node).id, new Placement(node == 0 ? "west" : "east", false));
         }
         await(cluster.node(2).tables.commit(sites.build()));
-        cluster.settleAll();
+        cluster.settle();
         sendDirectly(cluster.node(2).client("carol", "c"), "during the change");
-        cluster.settleAll();
+        cluster.settle();
 
         loseNode(1);
         cluster.node(0).jammed(false);
@@ -504,7 +504,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     void aCountBelowThatOfThePreviousReplicaIsReportedOnlyWhenTheNewStandbyHasIt() throws Exception {
         String id = enabled(alice);
         cluster.timers.advance(RoutingAndSessionWiring.TICK);
-        cluster.settleAll();
+        cluster.settle();
         InboundAckTracker inbound =
                 ResumableStream.of((ClientSession) alice.endpoint()).inbound();
         TestCluster.Node previous = cluster.node(0);
@@ -514,7 +514,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         };
         alice.chat(bob.jid, "1");
         while (!previous.barriersBlocked) {
-            cluster.settleAll();
+            cluster.settle();
             cluster.timers.advance(Duration.ofMillis(10));
         }
         TestCluster.Node next = cluster.node(2);
@@ -530,7 +530,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
             return false;
         };
         await(snapshotSent);
-        cluster.settleAll();
+        cluster.settle();
         assertFalse(attempt.isDone());
 
         next.standbyAcksBlocked = false;

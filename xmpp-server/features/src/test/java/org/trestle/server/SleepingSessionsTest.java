@@ -37,9 +37,9 @@ final class SleepingSessionsTest extends PushFixture {
     }
 
     private void pass(Duration time) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         cluster.timers.jump(time);
-        cluster.settleAll();
+        cluster.settle();
     }
 
     private void drain(int node) throws Exception {
@@ -109,11 +109,11 @@ final class SleepingSessionsTest extends PushFixture {
                     Element.parse("<status xmlns='jabber:client'>" + i + "</status>")));
             bobSends("<composing xmlns='http://jabber.org/protocol/chatstates'/>");
             if (i % 100 == 0) {
-                cluster.settleAll();
+                cluster.settle();
             }
         }
         bob.chat(alice.jid, "last");
-        cluster.settleAll();
+        cluster.settle();
         loseNode(0);
 
         Peer phone = resumed(alice, 2, id, 0, 0);

@@ -66,7 +66,7 @@ final class SpaceHostingTest {
     private Stanza ask(Peer peer, String request) throws Exception {
         peer.send(Iq.of(Iq.Type.SET, peer.jid, Jid.of(TestCluster.DOMAIN), "1", Element.parse(request)));
         Stanza answer = peer.expect();
-        cluster.settleAll();
+        cluster.settle();
         return answer;
     }
 
@@ -86,13 +86,13 @@ final class SpaceHostingTest {
 
     private LiveCall startCall() throws Exception {
         LiveCall call = await(calls.start(space.id()));
-        cluster.settleAll();
+        cluster.settle();
         return call;
     }
 
     private void advance(Duration time) throws Exception {
         cluster.timers.advance(time);
-        cluster.settleAll();
+        cluster.settle();
     }
 
     private static String report(LiveCall call) {
@@ -106,7 +106,7 @@ final class SpaceHostingTest {
         var here = calls.start(space.id());
         var there = other.start(space.id());
         assertEquals(await(here).jid(), await(there).jid());
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(1, hostedBy(first).size() + hostedBy(second).size());
     }
 
@@ -178,7 +178,7 @@ final class SpaceHostingTest {
         advance(Duration.ofMinutes(1));
         ask(first, HEARTBEAT.replace("/>", "><call id='" + call.id() + "'/></host>"));
         while (calls.list().get(0).lastSeen().time().equals(call.started())) {
-            cluster.settleAll();
+            cluster.settle();
         }
         return call;
     }

@@ -131,7 +131,7 @@ final class StoredRoomArchiveTest extends RoomFixture {
     void aMessageWhoseSenderLostVoiceBeforeTheCommitIsNotInTheArchive() throws Exception {
         cluster.log().stall(cluster.node(1).id);
         sends(bob, Message.Type.GROUPCHAT, ROOM, "<body>too late</body>");
-        cluster.settleAll();
+        cluster.settle();
         assertEquals(1, cluster.log().held(cluster.node(1).id));
         assertDone(set(alice, admin("<item role='visitor' nick='bob'/>")));
         cluster.log().release(cluster.node(1).id);

@@ -56,10 +56,10 @@ final class TakeoverRequestsTest {
     }
 
     private void pass(int seconds) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         for (int i = 0; i < seconds; i++) {
             cluster.timers.advance(Duration.ofSeconds(1));
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 
@@ -106,7 +106,7 @@ final class TakeoverRequestsTest {
             bridge.send(ask(alice, BRIDGE, "answered" + i, bridge).result());
             nextIq(alice);
         }
-        cluster.settleAll();
+        cluster.settle();
         cluster.kill(cluster.node(2));
         cluster.declareLost(cluster.node(2));
         Peer resumed = new Peer(cluster.loop(), alice.jid);
@@ -144,10 +144,10 @@ final class TakeoverRequestsTest {
         Peer sending = connector("cb2", 1, "sender");
         ask(sending, BRIDGE, "unconfirmed", bridge);
         cluster.node(1).serve(false);
-        cluster.settleAll();
+        cluster.settle();
         bridge.breakConnection();
         cluster.node(1).startNewEpoch();
-        cluster.settleAll();
+        cluster.settle();
         Peer reconnected = connector("cb2", 1, "sender");
         pass(4);
         reconnected.expectNothing();

@@ -32,7 +32,7 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
     private String joinAndStopAcknowledging() throws Exception {
         RoomClients.joinAll(alice, bob, cluster.node(2).client("carol", "c"));
         String id = enabled(alice);
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(0).barriersBlocked = true;
         return id;
     }
@@ -54,10 +54,10 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         again.ignoresPresence = true;
         cluster.log().lag(cluster.node(2).id, lags);
         bob.closeStream();
-        cluster.settleAll();
+        cluster.settle();
         if (!lags) {
             cluster.timers.advance(Duration.ofSeconds(1)); // The room removes Bob.
-            cluster.settleAll();
+            cluster.settle();
         }
 
         assertTrue(isUnknown(again.send(request(to, "resent")), "resent"));
@@ -86,7 +86,7 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         dave.ignoresPresence = true;
         bob.ignoresPresence = true;
         String id = enabled(dave);
-        cluster.settleAll();
+        cluster.settle();
         cluster.node(0).barriersBlocked = true;
         assertTrue(dave.message(Message.Type.GROUPCHAT, RoomClients.ROOM, "refused")
                 .expect()

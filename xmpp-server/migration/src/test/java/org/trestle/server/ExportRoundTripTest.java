@@ -168,7 +168,7 @@ final class ExportRoundTripTest {
         Peer resting = source.node.client("resting", "desk");
         fillAccount("resting", resting);
         resting.closeStream();
-        source.cluster.settleAll();
+        source.cluster.settle();
         await(accounts.enable(jid("resting"), false));
     }
 
@@ -368,7 +368,7 @@ final class ExportRoundTripTest {
         for (Peer client : clients.values()) {
             client.closeStream();
         }
-        console.cluster.settleAll();
+        console.cluster.settle();
         await(node.accounts.enable(jid("resting"), false));
         return seen.stream()
                 .map(line -> line.replaceAll("<occupant-id [^>]*/>(, )?", "")

@@ -90,7 +90,7 @@ final class DeletedAccountsTest extends RoomFixture {
     private void awaitCleanup() throws Exception {
         for (int i = 0; i < 2; i++) {
             cluster.timers.advance(ClusterTask.FOLLOWER_DELAY);
-            cluster.settleAll();
+            cluster.settle();
         }
     }
 
@@ -174,7 +174,7 @@ final class DeletedAccountsTest extends RoomFixture {
 
     /** Lets Kim join and speak, and returns the ID that another occupant sees in both the presence and the message. */
     private String occupantIdOfKim(String resource) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         bob.drained();
         Peer kim = cluster.node(2).client("kim", resource);
         enters(kim, resource);
@@ -270,7 +270,7 @@ final class DeletedAccountsTest extends RoomFixture {
         await(accounts.del(KIM));
         await(accounts.add(KIM, "second", false));
 
-        cluster.settleAll();
+        cluster.settle();
         bob.drained();
         Stanza items = last(ask(bob, Iq.Type.GET, "bob@trestle.test", roster));
         assertHas(KIM, items);

@@ -35,7 +35,7 @@ final class RoomRollbackTest extends RoomFixture {
     }
 
     private void drain() throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         List.of(alice, bob, carol, dave).forEach(Peer::drained);
     }
 
@@ -61,10 +61,10 @@ final class RoomRollbackTest extends RoomFixture {
 
         assertEquals(0, backup.apply(tables(), true));
 
-        cluster.settleAll();
+        cluster.settle();
         alice.expectNothing();
         sendGroupchat(dave, "still here");
-        cluster.settleAll();
+        cluster.settle();
         bob.expectNothing();
         assertEquals(
                 List.of("before", "after 0"), bodies(archive(alice, ROOM, "")).subList(0, 2));
@@ -152,7 +152,7 @@ final class RoomRollbackTest extends RoomFixture {
         assertEquals("participant", item(demoted, "role"));
         drain();
         sendGroupchat(alice, "secret");
-        cluster.settleAll();
+        cluster.settle();
         carol.expectNothing();
         dave.expectNothing();
         assertEquals(0, backup.apply(tables(), true));
@@ -182,10 +182,10 @@ final class RoomRollbackTest extends RoomFixture {
 
         backup.apply(tables(), true);
 
-        cluster.settleAll();
+        cluster.settle();
         bob.expectNothing();
         assertEquals(List.of("minutes"), bodies(enters(dave, "dave")));
-        cluster.settleAll();
+        cluster.settle();
         alice.expectNothing();
         assertEquals(0, backup.apply(tables(), true));
     }

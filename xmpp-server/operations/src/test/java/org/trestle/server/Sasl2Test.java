@@ -155,11 +155,11 @@ final class Sasl2Test extends WebServers {
         bob.send("<enable xmlns='urn:xmpp:sm:3'/>" + chat("alice@trestle.test", "offline")
                         + "<r xmlns='urn:xmpp:sm:3'/>")
                 .until("<a [^>]*h='1'");
-        cluster.settleAll();
+        cluster.settle();
         Wire phone = connect(1);
         assertContains(scram(phone, AGENT + BIND), "<metadata xmlns='urn:xmpp:mam:2'>", "<end id=");
         phone.send("<presence/>").until("<presence");
-        cluster.settleAll();
+        cluster.settle();
         bob.send(chat("alice@trestle.test", "online"));
         assertFalse(phone.until("^.*<body>online").group().contains("offline"));
     }

@@ -455,7 +455,7 @@ final class FocusFailoverTest {
     }
 
     private List<Stanza> received(Peer peer) throws Exception {
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         List<Stanza> all = new ArrayList<>();
         for (Stanza next = peer.next(); next != null; next = peer.next()) {
             all.add(next);

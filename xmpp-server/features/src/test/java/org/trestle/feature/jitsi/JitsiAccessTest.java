@@ -173,15 +173,15 @@ final class JitsiAccessTest {
         requireTokens(true);
         Peer ann = moderator(DOMAIN, "board");
         String id = Objects.requireNonNull(ann.enable(true, 0));
-        cluster.settleAll();
+        cluster.settle();
         if (!from.equals("live node")) {
             cluster.kill(cluster.node(1));
             cluster.declareLost(cluster.node(1));
-            cluster.settleAll();
+            cluster.settle();
         }
         if (from.equals("standby first")) {
             cluster.timers.advance(Duration.ofSeconds(15));
-            cluster.settleAll();
+            cluster.settle();
         }
         Peer back = new Peer(cluster.loop(), ann.jid.bare());
         assertInstanceOf(ResumeResult.Resumed.class, ann.resume(cluster.node(2), back, id, 0));

@@ -77,12 +77,12 @@ final class JitsiAvModerationTest {
     void anApprovalEndsWhenItsParticipantLeaves() throws Exception {
         sendToService(alice, SERVICE, moderation("enable", "true", "audio"));
         assertEquals(true, json(bob, SERVICE).get("enabled"));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         sendToService(alice, SERVICE, moderation("jidToWhitelist", at(bob), "audio"));
         assertEquals(true, json(bob, SERVICE).get("approved"));
         bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(at(bob))));
         Conference.present(meet.focus, at(bob));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofMillis(1));
         assertEquals(
                 Map.of("audio", List.of(at(alice))), json(meet.focus, SERVICE).get("whitelists"));

@@ -304,9 +304,9 @@ final class JitsiCompanyTest {
     }
 
     private List<String> after(Duration time, AtomicLong nanos, JitsiAlarms alarms) throws Exception {
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(1));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         nanos.addAndGet(time.toNanos());
         List<Alarm> active = alarms.now();
         return active.stream().map(each -> each.type() + " " + each.about()).toList();

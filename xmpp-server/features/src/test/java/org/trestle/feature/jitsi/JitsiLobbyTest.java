@@ -320,7 +320,7 @@ final class JitsiLobbyTest {
         wait(bob);
         Element end = Element.of("destroy", MUC + "#owner").build();
         asks(Iq.Type.SET, ROOM, Element.of("query", MUC + "#owner").child(end).build());
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         Gauge failing = meet.cluster
                 .node(0)
                 .registry
@@ -330,12 +330,12 @@ final class JitsiLobbyTest {
 
         meet.cluster.nodes.forEach(node -> meet.cluster.log().cut(node.id, true));
         meet.cluster.timers.advance(Duration.ofSeconds(1));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         assertEquals(1, failing.value());
 
         meet.cluster.nodes.forEach(node -> meet.cluster.log().cut(node.id, false));
         meet.cluster.timers.advance(Duration.ofSeconds(3));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         assertNotNull(user(present(bob, LOBBY + "/" + nick(bob))).child("destroy", MUC + "#user"));
         assertEquals(0, failing.value());
     }

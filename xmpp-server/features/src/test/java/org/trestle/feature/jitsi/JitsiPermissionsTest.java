@@ -134,11 +134,11 @@ final class JitsiPermissionsTest {
         Peer carol = withFeature("standup", "recording");
         String stream = carol.enable(true, 0);
         until(enter(carol, ROOM, nick(carol)), ROOM + "/" + nick(carol));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
 
         Peer back = withFeature(room, "outbound-call");
         assertInstanceOf(ResumeResult.Resumed.class, carol.resume(meet.cluster.node(node), back, stream, 0));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         back.drained();
         passes(back, applies ? dial("123", ROOM) : recorder("start", "file"));
         isRefused(back, applies ? recorder("start", "file") : dial("123", ROOM));

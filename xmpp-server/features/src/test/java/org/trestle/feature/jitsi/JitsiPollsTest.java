@@ -114,7 +114,7 @@ final class JitsiPollsTest {
             phones.send(Presence.of(Presence.Type.AVAILABLE, address.apply(name), ROOM.withResource(name)));
             until(alice, ROOM + "/" + name);
         }
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         phones.drained();
 
         phones.send(Message.of(Message.Type.NORMAL, address.apply("cid"), Jid.of(POLLS), jsonMessage(ASKED)));

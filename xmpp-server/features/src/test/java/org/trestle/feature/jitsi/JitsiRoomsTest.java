@@ -331,7 +331,7 @@ final class JitsiRoomsTest {
                         .type());
         second.closeStream();
         meet.cluster.timers.advance(Duration.ofSeconds(1));
-        meet.cluster.settleAll();
+        meet.cluster.settle();
         first.drained();
         meet.focus.send(Iq.of(Iq.Type.GET, null, Jid.of(brewery + "/one"), "well", query(INFO)));
         first.expectIq(Iq.Type.GET, "well");

@@ -51,7 +51,7 @@ final class StanzaTracerTest {
     }
 
     private StanzaTracer.Batch poll(StanzaTracer.Trace trace) throws Exception {
-        cluster.settleAll();
+        cluster.settle();
         return TestCluster.await(tracers.get(0).poll(trace, false));
     }
 
@@ -67,9 +67,9 @@ final class StanzaTracerTest {
         StanzaTracer.Trace ofAlice = begin(ALICE, true);
         StanzaTracer.Trace ofBob = begin("bob@trestle.test", true);
         alice.message(Message.Type.NORMAL, BRIDGE, "private\nquestion");
-        cluster.settleAll();
+        cluster.settle();
         bridge.message(Message.Type.NORMAL, ALICE + "/desk", "private answer");
-        cluster.settleAll();
+        cluster.settle();
 
         assertLinesMatch(
                 Stream.of(
