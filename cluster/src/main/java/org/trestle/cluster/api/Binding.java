@@ -1,5 +1,7 @@
 package org.trestle.cluster.api;
 
+import java.util.List;
+
 /**
  * One resource's entry in the session directory.
  *
@@ -34,6 +36,16 @@ public record Binding(
      */
     public Binding at(NodeId other, boolean waits) {
         return new Binding(account, resource, other, session, attributes, index, waits, false);
+    }
+
+    /** Returns whether one of an account's bindings shows that a session exists, but no longer runs on this node. */
+    public static boolean hasLeft(List<Binding> bindings, String session, NodeId node) {
+        for (Binding binding : bindings) {
+            if (binding.session.equals(session)) {
+                return binding.waiting || !binding.node.equals(node);
+            }
+        }
+        return false;
     }
 
     /** Returns a copy of this binding that awaits resumption on the same node, which has recovered from fencing. */

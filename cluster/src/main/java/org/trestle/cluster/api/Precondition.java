@@ -1,5 +1,6 @@
 package org.trestle.cluster.api;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,28 @@ public sealed interface Precondition {
 
     /** The row exists, with any value. */
     record Exists(String table, String key) implements Precondition {}
+
+    /**
+     * The row holds this {@linkplain Change#EARLIER_NUMBER sequence number} or a later one. Requires feature level 10.
+     */
+    record NumberReached(String table, String key, int number) implements Precondition {
+        /** Returns what holds once a change has been applied, or null if the change writes no sequence number. */
+        public static @Nullable NumberReached after(Change change) {
+            for (Change.Op op : change.ops()) {
+                if (op.expected() == Change.EARLIER_NUMBER) {
+                    return new NumberReached(
+                            op.table(), op.key(), ByteBuffer.wrap(op.value()).getInt());
+                }
+            }
+            return null;
+        }
+
+        public boolean holdsFor(@Nullable Row row) {
+            return row != null
+                    && row.value().length == Integer.BYTES
+                    && ByteBuffer.wrap(row.value()).getInt() - number >= 0;
+        }
+    }
 
     /**
      * The number of rows whose key starts with {@code key}, and that match the filter, is within these inclusive bounds. Concurrent additions

@@ -38,6 +38,9 @@ public interface Tables {
      */
     CompletionStage<Outcome> commitInEpoch(NodeId node, Change change);
 
+    /** Like {@link #commitInEpoch}, but also fails if the session has left the node. Requires feature level 10. */
+    CompletionStage<Outcome> commitForSession(NodeId node, String account, String session, Change change);
+
     /**
      * Makes the commits of the calling thread depend on the current epoch of {@code node}, until that thread closes the result. Once
      * the epoch has ended, they fail with {@link ClusterUnavailableException}, even if the node is serving again.

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.crypto.Digests;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterRow;
@@ -113,12 +114,9 @@ public final class ClusterState implements StateMachine {
             }
             return reply;
         } else if (command instanceof Command.WriteInEpoch write) {
-            return nodes.current(write.node(), write.epoch())
-                    ? run(index, new Command.Write(write.change()))
-                    : deposed(index);
+            return isFromOwner(write) ? run(index, new Command.Write(write.change())) : deposed(index);
         } else if (command instanceof Command.WriteRecords write) {
-            if (write.write() instanceof Command.WriteInEpoch inEpoch
-                    && !nodes.current(inEpoch.node(), inEpoch.epoch())) {
+            if (write.write() instanceof Command.WriteInEpoch inEpoch && !isFromOwner(inEpoch)) {
                 return deposed(index);
             }
             StateMachineResult reply = records.apply(index, write);
@@ -161,6 +159,17 @@ public final class ClusterState implements StateMachine {
             NodeId gone = ((Command.NodeGone) command).node();
             return node(gone, nodes.gone(index, gone), false);
         }
+    }
+
+    /**
+     * A node's commands keep their order in the log, and it submits none for a session that it has handed over. The session's node
+     * therefore identifies its owner, even if the session leaves and returns. The last writes of an ended session still count.
+     */
+    private boolean isFromOwner(Command.WriteInEpoch write) {
+        Command.SessionName session = write.session();
+        return nodes.current(write.node(), write.epoch())
+                && (session == null
+                        || !Binding.hasLeft(sessions.bindings(session.account()), session.id(), write.node()));
     }
 
     private static StateMachineResult deposed(long index) {

@@ -1,5 +1,6 @@
 package org.trestle.cluster.state;
 
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 
@@ -13,8 +14,16 @@ sealed interface Command {
     /**
      * A table write that takes effect only if {@code node} is still in the given {@code epoch} when the write is
      * applied. Requires feature level 5.
+     *
+     * @param session if it is not null, the write also fails after this session has left the node. Requires feature level 10.
      */
-    record WriteInEpoch(NodeId node, long epoch, Change change) implements Command {}
+    record WriteInEpoch(NodeId node, long epoch, @Nullable SessionName session, Change change) implements Command {
+        WriteInEpoch(NodeId node, long epoch, Change change) {
+            this(node, epoch, null, change);
+        }
+    }
+
+    record SessionName(String account, String id) {}
 
     /**
      * A {@link Write} or {@link WriteInEpoch} whose change also carries records, which are bulk data stored outside the

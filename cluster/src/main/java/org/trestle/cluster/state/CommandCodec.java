@@ -42,6 +42,7 @@ final class CommandCodec {
     private static final int WRITE_RECORDS = 20;
     // CommandCompression uses the kind 21.
     private static final int WRITE_STAGED_IN_EPOCH = 22;
+    private static final int WRITE_FOR_SESSION = 23;
 
     /** In place of the number of writes, this value says that the change starts with preconditions. Requires feature level 8. */
     private static final int HAS_PRECONDITIONS = 16_383;
@@ -68,9 +69,14 @@ final class CommandCodec {
             out.writeByte(WRITE);
             change(write.change(), out);
         } else if (command instanceof Command.WriteInEpoch write) {
-            out.writeByte(WRITE_IN_EPOCH);
+            Command.SessionName session = write.session();
+            out.writeByte(session == null ? WRITE_IN_EPOCH : WRITE_FOR_SESSION);
             StateEncoding.node(out, write.node());
             StateEncoding.number(out, write.epoch());
+            if (session != null) {
+                StateEncoding.text(out, StateLimits.text("the account", session.account(), StateLimits.NAME_BYTES));
+                StateEncoding.text(out, StateLimits.text("the session", session.id(), StateLimits.SESSION_BYTES));
+            }
             change(write.change(), out);
         } else if (command instanceof Command.WriteRecords write) {
             out.writeByte(WRITE_RECORDS);
@@ -175,11 +181,12 @@ final class CommandCodec {
 
     private static Command records(DataInput in) throws IOException {
         int kind = in.readUnsignedByte();
-        if (kind != WRITE && kind != WRITE_IN_EPOCH) {
+        if (kind != WRITE && kind != WRITE_IN_EPOCH && kind != WRITE_FOR_SESSION) {
             throw new LaterReleaseException("records in a command of kind " + kind);
         }
         NodeId node = kind == WRITE ? null : StateEncoding.node(in);
         long epoch = kind == WRITE ? 0 : epoch(in);
+        Command.SessionName session = kind == WRITE_FOR_SESSION ? sessionName(in) : null;
         Change writes = change(in);
         byte[] seed = StateEncoding.bytes(in, LatestStoreWritePosition.SEED_BYTES);
         long time = StateEncoding.number(in, Long.MAX_VALUE);
@@ -189,7 +196,12 @@ final class CommandCodec {
         }
         Change change = new Change(writes.ops(), records, time, writes.preconditions());
         return new Command.WriteRecords(
-                node == null ? new Command.Write(change) : new Command.WriteInEpoch(node, epoch, change), seed);
+                node == null ? new Command.Write(change) : new Command.WriteInEpoch(node, epoch, session, change),
+                seed);
+    }
+
+    private static Command.SessionName sessionName(DataInput in) throws IOException {
+        return new Command.SessionName(name(in), session(in));
     }
 
     private static void bind(Command.Bind bind, DataOutput out) throws IOException {
@@ -260,6 +272,8 @@ final class CommandCodec {
             case DETACH -> new Command.Detach(name(in), session(in));
             case WRITE_IN_EPOCH ->
                 new Command.WriteInEpoch(StateEncoding.node(in), StateEncoding.number(in, Long.MAX_VALUE), change(in));
+            case WRITE_FOR_SESSION ->
+                new Command.WriteInEpoch(StateEncoding.node(in), epoch(in), sessionName(in), change(in));
             case NODE_RECOVERED -> new Command.NodeRecovered(StateEncoding.member(in));
             case NODE_UP -> new Command.NodeUp(StateEncoding.member(in));
             case NODE_LOST -> new Command.NodeLost(StateEncoding.node(in), epoch(in));

@@ -16,6 +16,7 @@ final class PreconditionCodec {
     private static final int EXISTS = 2;
     private static final int COUNT = 3;
     private static final int RANGE = 4;
+    private static final int NUMBER_REACHED = 5;
 
     private static final int ALL_ROWS = 0;
     private static final int FIELD_PREFIX = 1;
@@ -42,6 +43,9 @@ final class PreconditionCodec {
                 filter(range.filter(), out);
                 StateEncoding.number(out, range.count());
                 StateEncoding.number(out, range.newestVersion());
+            } else if (condition instanceof Precondition.NumberReached reached) {
+                out.writeByte(NUMBER_REACHED);
+                out.writeInt(reached.number());
             } else {
                 out.writeByte(EXISTS);
             }
@@ -60,6 +64,7 @@ final class PreconditionCodec {
                         case EXISTS -> new Precondition.Exists(table, key);
                         case COUNT -> new Precondition.Count(table, key, filter(in), count(in), count(in));
                         case RANGE -> new Precondition.Range(table, key, filter(in), count(in), version(in));
+                        case NUMBER_REACHED -> new Precondition.NumberReached(table, key, in.readInt());
                         default -> throw new LaterReleaseException("a precondition of kind " + kind);
                     });
         }

@@ -246,6 +246,8 @@ final class ReplicatedTableState {
             return range.equals(Precondition.Range.of(range.table(), key, range.filter(), table.list(key)));
         } else if (condition instanceof Precondition.Version version) {
             return version.equals(Precondition.Version.of(version.table(), key, table.get(key)));
+        } else if (condition instanceof Precondition.NumberReached reached) {
+            return reached.holdsFor(table.get(key));
         }
         return table.get(key) != null;
     }

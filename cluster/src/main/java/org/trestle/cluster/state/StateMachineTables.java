@@ -130,6 +130,14 @@ public final class StateMachineTables implements Tables {
                 change, new Command.WriteInEpoch(node, state.epochs().epoch(node), change)));
     }
 
+    @Override
+    public CompletionStage<Outcome> commitForSession(NodeId node, String account, String session, Change change) {
+        validate(change);
+        Command.SessionName name = new Command.SessionName(account, session);
+        return submit(withRecords(
+                change, new Command.WriteInEpoch(node, state.epochs().epoch(node), name, change)));
+    }
+
     private Command withRecords(Change change, Command write) {
         return change.records().isEmpty() ? write : state.records().command(write);
     }
@@ -152,7 +160,9 @@ public final class StateMachineTables implements Tables {
         return switch (reply.status()) {
             case APPLIED -> done(new Outcome(true, null, reply.index()));
             case CONFLICT -> done(new Outcome(false, reply.detail(), reply.index()));
-            case DEPOSED -> CommandSubmitter.fail("the cluster has declared this node lost; nothing was written");
+            case DEPOSED ->
+                CommandSubmitter.fail(
+                        "the cluster has declared this node lost, or the session has moved; nothing was written");
             case FULL -> CommandSubmitter.full(reply);
             default -> CommandSubmitter.fail("the cluster refused the change, nothing was written: " + reply.detail());
         };

@@ -71,6 +71,11 @@ public final class LocalTables implements Tables {
     }
 
     @Override
+    public CompletionStage<Outcome> commitForSession(NodeId node, String account, String session, Change change) {
+        return commit(change);
+    }
+
+    @Override
     public ListenerRegistration bindToEpoch(NodeId node) {
         return () -> {};
     }

@@ -36,6 +36,11 @@ final class CommandCodecTest {
             new Command.NodeRecovered(TestMachine.member(A, 1)),
             new Command.WriteInEpoch(
                     A, 5, Change.of().put("users", "alice", utf8("key")).build()),
+            new Command.WriteInEpoch(
+                    A,
+                    5,
+                    new Command.SessionName("alice@x", "s1"),
+                    Change.of().put("users", "alice", utf8("key")).build()),
             new Command.NodeLost(A, 5),
             new Command.NodeGone(A),
             new Command.BindFree(new Command.Bind(A, 5, "alice@x", "phone", "s2", new byte[] {1}), "s1"),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -105,11 +106,44 @@ final class PreconditionTest {
                 .withPreconditions(List.of(
                         new Precondition.Version("t", "a", 7),
                         new Precondition.Exists("t", "ä"),
+                        new Precondition.NumberReached("t", "a", -1),
                         Precondition.Count.atLeast("t", "", 2),
                         new Precondition.Range("t", "a/", RowFilter.ALL, 1, 2),
                         new Precondition.Range("t", "a/", new RowFilter.FieldPrefix(3, "x"), 3, 4),
                         new Precondition.Range("t", "a/", new RowFilter.SimilarKey("y"), 5, 6))));
         assertEquals(command, CommandCodec.decode(CommandCodec.encode(command)));
+    }
+
+    @Test
+    void aNumberIsReachedByItselfAndByItsSuccessorsEvenIfTheyWrapAround() {
+        upgrade();
+        Change change = WRITE.withPreconditions(List.of(new Precondition.NumberReached("t", "a", Integer.MAX_VALUE)));
+        assertFalse(commit(change));
+        for (int distance = -1; distance <= 1; distance++) {
+            byte[] number = ByteBuffer.allocate(Integer.BYTES)
+                    .putInt(Integer.MAX_VALUE + distance)
+                    .array();
+            commit(Change.of().put("t", "a", number).build());
+            assertEquals(distance >= 0, commit(change));
+        }
+    }
+
+    @Test
+    void onlyTheNodeOfASessionWritesForIt() {
+        TestMachine machine = TestMachine.withTwoNodes();
+        Command.SessionName session = new Command.SessionName("alice@x", "s1");
+        Command first = new Command.WriteInEpoch(TestMachine.A, 1, session, WRITE);
+        Command second = new Command.WriteInEpoch(TestMachine.B, 2, session, WRITE);
+        machine.bind(TestMachine.A, "phone", "s1");
+        assertEquals(StateMachineResult.Status.APPLIED, machine.status(first));
+        assertEquals(StateMachineResult.Status.DEPOSED, machine.status(second));
+
+        machine.apply(new Command.Move(TestMachine.B, 2, "alice@x", "phone", "s1"));
+        assertEquals(StateMachineResult.Status.DEPOSED, machine.status(first));
+        assertEquals(StateMachineResult.Status.APPLIED, machine.status(second));
+
+        machine.apply(new Command.Unbind("alice@x", "phone", "s1"));
+        assertEquals(StateMachineResult.Status.APPLIED, machine.status(second), "a session's last write counts");
     }
 
     /** A conflict would be retried, which must not happen in the next epoch. */
