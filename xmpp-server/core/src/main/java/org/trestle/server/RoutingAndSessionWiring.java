@@ -370,11 +370,6 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
-        public boolean hasSenderLeft(Stanza stanza, String session) {
-            return router.hasSenderLeft(stanza, session);
-        }
-
-        @Override
         public boolean routeWhenServing(Message message, StanzaOrigin origin) {
             return router.routeWhenServing(message, origin);
         }

@@ -12,7 +12,6 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -73,11 +72,12 @@ final class HandoverTest extends HandoverFixture {
             carol.chat(alice.jid.bare(), "second");
             TestCluster.awaitCondition("the second message is sent", () -> cluster.frames() > frames);
             applyAtDestination.run();
-            resumption.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            cluster.settle();
         } finally {
             busy.complete(null);
         }
 
+        TestCluster.await(resumption);
         resumed.expectMessage("first");
         resumed.expectMessage("second");
     }

@@ -34,6 +34,7 @@ final class OutdatedReplicaTest extends ReplicatedClusterFixture {
 
     @Test
     void aMoveReportsOnlyTheCountThatTheStandbyHasAcknowledged() throws Exception {
+        disableReplay();
         String id = enabled(alice);
         cluster.settle();
         TestCluster.Node previous = cluster.node(0);

@@ -270,6 +270,11 @@ public final class Peer extends PeerInbox {
         return on;
     }
 
+    /** Returns whether the server's latest decision was to read. */
+    boolean isReading() {
+        return readings.stream().reduce(true, (earlier, later) -> later);
+    }
+
     boolean readingUnchanged() {
         return readings.isEmpty();
     }
@@ -398,10 +403,11 @@ public final class Peer extends PeerInbox {
 
     /** Resumes this peer's session on the new connection {@code fresh}. */
     public ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
-        ResumeResult result = resuming(node, fresh, id, count).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        ResumeResult result = TestCluster.await(resuming(node, fresh, id, count));
         if (result instanceof ResumeResult.Resumed resumed) {
             fresh.listener = resumed.listener();
         }
+        awaitIdle();
         return result;
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -44,6 +45,15 @@ abstract class ReplicatedClusterFixture {
         String id = peer.enable(true, 0);
         assertNotNull(id);
         return id;
+    }
+
+    void setLevel(int level) {
+        cluster.nodes.forEach(node -> node.maxLevel = level);
+    }
+
+    /** As during an upgrade from 1.3.0, sessions that enable resumption from now on resend what they have in flight. */
+    void disableReplay() {
+        setLevel(Cluster.LEVEL_FENCED_DELIVERY);
     }
 
     void loseNode(int node) throws Exception {

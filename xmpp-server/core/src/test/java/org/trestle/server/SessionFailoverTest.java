@@ -117,7 +117,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
 
     /** The client has sent the stanza, but its node fails before acknowledging it. */
     @Test
-    void aResentStanzaIsDeliveredOnce() throws Exception {
+    void aReplayedStanzaIsDeliveredOnce() throws Exception {
         String id = enabled(alice);
         enabled(bob);
         alice.chat(bob.jid, "1");
@@ -127,8 +127,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         alice.chat(bob.jid, "2");
         bob.expectMessage("2");
         loseNode(0);
-        Peer again = resumed(alice, 1, id, 0, 1);
-        again.chat(bob.jid, "2");
+        Peer again = resumed(alice, 1, id, 0, 2);
         again.chat(bob.jid, "3");
         bob.expectMessage("3");
         assertEquals(1, cluster.node(1).counted("xmpp.route.dropped", "why", "twice"));
@@ -240,7 +239,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
 
     /** The standby's frames arrive, but the stanza does not reach its recipient's node. */
     @Test
-    void inFlightStanzasAreResentByTheClient() throws Exception {
+    void inFlightStanzasAreReplayed() throws Exception {
         Peer carol = cluster.node(2).client("carol", "c");
         String id = enabled(alice);
         alice.chat(carol.jid, "1");
@@ -251,8 +250,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         alice.chat(carol.jid, "2");
         carol.expectNothing();
         loseNode(0);
-        Peer again = resumed(alice, 1, id, 0, 1);
-        again.chat(carol.jid, "2");
+        resumed(alice, 1, id, 0, 2);
         carol.expectMessage("2");
     }
 
@@ -271,9 +269,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         alice.message(Message.Type.NORMAL, "x@cb1.trestle.test", "3");
         bridge.expectMessage("3");
         loseNode(0);
-        Peer again = resumed(alice, 1, id, 0, 1);
-        again.chat(carol.jid, "2");
-        again.message(Message.Type.NORMAL, "x@cb1.trestle.test", "3");
+        Peer again = resumed(alice, 1, id, 0, 3);
         again.chat(carol.jid, "4");
         carol.expectMessage("4");
         again.message(Message.Type.NORMAL, "x@cb1.trestle.test", "5");
@@ -369,10 +365,10 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         CompletableFuture<ResumeResult> attempt = alice.resuming(cluster.node(0), fresh, id, 0);
         cluster.settle();
         assertFalse(attempt.isDone());
-        cluster.timers.advance(Duration.ofSeconds(3));
-        assertInstanceOf(ResumeResult.NotNow.class, attempt.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        cluster.timers.advance(Duration.ofSeconds(5));
+        assertFalse(attempt.isDone());
         loseNode(0);
-        resumed(alice, 2, id, 0, 0);
+        resumed(alice, 2, id, 0, 1);
     }
 
     @Test
@@ -517,12 +513,12 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aHandoverDoesNotAcknowledgeInFlightStanzas() throws Exception {
+    void aHandoverReplaysInFlightStanzas() throws Exception {
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "1");
         bob.expectMessage("1");
-        resumed(alice, 2, id, 0, 0).chat(bob.jid, "1").chat(bob.jid, "2");
+        resumed(alice, 2, id, 0, 1).chat(bob.jid, "2");
         bob.expectMessage("2");
     }
 }

@@ -137,9 +137,9 @@ public final class SharedLog {
     }
 
     /** The first waiting command fails without effect. */
-    public void failFirst(NodeId node) {
+    public void failFirst(NodeId node, ClusterUnavailableException failure) {
         synchronized (lock) {
-            stalled.get(node).remove(0).result.completeExceptionally(new ClusterUnavailableException("no quorum"));
+            stalled.get(node).remove(0).result.completeExceptionally(failure);
         }
     }
 

@@ -171,14 +171,14 @@ final class SilentStandbyTest {
     }
 
     @Test
-    void aFencedNodeDropsAReturnedStanzaThatItsSenderHasGivenUp() throws Exception {
+    void aStanzaThatAFencedNodeReroutesIsNotRepeatedByItsReplay() throws Exception {
         node.standbyAcksBlocked = false;
         node.dropsFrames = frame -> false;
         String bobs = bob.enable(true, 0);
         cluster.settle();
         node.barriersBlocked = true;
         cluster.kill(cluster.node(2));
-        alice.chat(bob.jid, "abandoned");
+        alice.chat(bob.jid, "once");
         cluster.settle();
         cluster.declareLost(cluster.node(2));
         cluster.settle();
@@ -188,7 +188,9 @@ final class SilentStandbyTest {
         node.startNewEpoch();
         Peer again = new Peer(cluster.loop(), bob.jid.bare());
         assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(1), again, bobs, 0));
-        cluster.settle();
+        again.expectMessage("once");
+        Peer moved = new Peer(cluster.loop(), alice.jid.bare());
+        assertEquals(1, ((ResumeResult.Resumed) alice.resume(cluster.node(1), moved, id, 0)).handled());
         again.expectNothing();
     }
 }

@@ -2,7 +2,6 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.RoomFixture.assertHas;
@@ -23,18 +22,13 @@ import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.protocol.stanza.StanzaError.Condition;
-import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.policy.ClusterWideSetting;
-import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
@@ -126,7 +120,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
-    void aMessageIsAcknowledgedOnlyAfterItsCommitAndRefusedOnlyIfItHasNoEffect() throws Exception {
+    void aMessageIsAcknowledgedOnlyAfterItsCommitAndRetriedAfterATimeout() throws Exception {
         enabled(alice);
         cluster.log().stall(cluster.node(0).id);
         CompletableFuture<Integer> acknowledged = alice.chat(bob.jid, "pending").safe();
@@ -139,21 +133,20 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
             cluster.settle();
         }
         cluster.log().timeOut(cluster.node(0).id);
-        assertEquals(
-                "unsent",
-                alice.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString())
-                        .id());
+        cluster.settle();
         assertFalse(acknowledged.isDone());
 
         cluster.log().release(cluster.node(0).id);
         bob.expectMessage("pending");
+        cluster.timers.advance(Duration.ofMillis(100));
         assertEquals(1, await(acknowledged));
+        bob.expectMessage("unsent");
         alice.expectNothing();
         bob.expectNothing();
     }
 
     @Test
-    void aMessageThatIsResentAfterAFailoverIsArchivedAndDeliveredOnce() throws Exception {
+    void aMessageThatIsReplayedAfterAFailoverIsArchivedAndDeliveredOnce() throws Exception {
         String id = enabled(alice);
         cluster.timers.advance(RoutingAndSessionWiring.TICK); // Confirms the delivery of the initial presence.
         cluster.settle();
@@ -162,8 +155,8 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         bob.expectMessage("1");
         loseNode(0);
 
-        Peer resumed = resumed(alice, 2, id, 0, 0);
-        resumed.chat(bob.jid, "1").chat(bob.jid, "2");
+        Peer resumed = resumed(alice, 2, id, 0, 1);
+        resumed.chat(bob.jid, "2");
         bob.expectMessage("2");
         assertEquals("12.", found(bob, ""));
         assertEquals("12.", found(resumed, ""));
@@ -174,59 +167,6 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         cluster.node(1).leads = true;
         cluster.timers.advance(Duration.ofSeconds(31));
         assertEquals(0, cluster.node(1).tables.size("archive-senders"));
-    }
-
-    @Test
-    void aMessageThatWasCommittedWithoutTheStandbyIsArchivedOnce() throws Exception {
-        String id = enabled(alice);
-        commitWithoutTheStandby();
-        assertNotNull(loggedJournal());
-        loseNode(0);
-
-        resumed(alice, 2, id, 0, 0).chat(bob.jid, "1").chat(bob.jid, "2");
-        bob.expectMessage("2");
-        assertEquals("12.", found(bob, ""));
-    }
-
-    @Test
-    void journalsLeaveHalfOfTheSessionsBudgetToLogins() throws Exception {
-        enabled(alice);
-        Tables tables = cluster.node(0).tables;
-        long limit = tables.use(StateBudgets.STATE_SESSIONS).limit();
-        for (int i = 0; tables.use(StateBudgets.STATE_SESSIONS).bytes() <= limit / 2; i++) {
-            await(tables.commit(Change.of()
-                    .put(ArchiveDeduplicationTable.TABLE, "/s" + i, new byte[60_000])
-                    .build()));
-        }
-
-        commitWithoutTheStandby();
-
-        assertNull(loggedJournal());
-    }
-
-    private Row loggedJournal() {
-        return cluster.node(0)
-                .tables
-                .get(
-                        ArchiveDeduplicationTable.TABLE,
-                        ArchiveDeduplicationTable.journalKey(
-                                alice.jid, alice.endpoint().id()));
-    }
-
-    private void commitWithoutTheStandby() throws Exception {
-        cluster.timers.advance(RoutingAndSessionWiring.TICK);
-        cluster.settle();
-        TestCluster.Node node = cluster.node(0);
-        node.barriersBlocked = true;
-        node.standbyAcksBlocked = true;
-        node.dropsFrames = FrameType::isReplication;
-        cluster.node(1).silence = Duration.ofSeconds(1);
-        alice.chat(bob.jid, "1");
-        for (int i = 0; i < 5; i++) {
-            cluster.settle();
-            cluster.timers.advance(Duration.ofMillis(200));
-        }
-        bob.expectMessage("1");
     }
 
     @ParameterizedTest
@@ -252,82 +192,6 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         bob.expectMessage("committing");
         cluster.settle();
         bob.expectNothing();
-    }
-
-    @Test
-    void aFailedCommitIsReportedIfALaterOneHidesItFromTheResend() throws Exception {
-        Peer moved = failTheFirstOfTwoCommitsAfterAMove();
-
-        moved.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString());
-        bob.expectMessage("2");
-        moved.chat(bob.jid, "1").chat(bob.jid, "2").chat(bob.jid, "3");
-        bob.expectMessage("3");
-    }
-
-    @Test
-    void aDeliveredMessageReachesItsSendersArchiveIfALaterOneHidesItFromTheResend() throws Exception {
-        new IqRequester(bob).result(Iq.Type.SET, BOB, "<prefs xmlns='" + MAM + "' default='never'/>");
-
-        Peer moved = failTheFirstOfTwoCommitsAfterAMove();
-
-        bob.expectMessage("1");
-        bob.expectMessage("2");
-        cluster.settle();
-        assertEquals("21.", found(moved, ""));
-    }
-
-    private Peer failTheFirstOfTwoCommitsAfterAMove() throws Exception {
-        String id = enabled(alice);
-        TestCluster.Node node = cluster.node(0);
-        cluster.timers.advance(RoutingAndSessionWiring.TICK);
-        cluster.settle();
-        cluster.log().stall(node.id);
-        alice.chat(bob.jid, "1");
-        TestCluster.awaitCondition("the first is submitted", () -> cluster.log().held(node.id) == 1);
-        alice.chat(bob.jid, "2");
-        while (cluster.log().held(node.id) < 2) {
-            cluster.settle();
-        }
-        Peer moved = resumed(alice, 2, id, 0, 0);
-        cluster.log().failFirst(node.id);
-        cluster.log().release(node.id);
-        return moved;
-    }
-
-    @Test
-    void aCommitThatOutlastsTheHandoverIsRejectedOnceItsClientHasPassedItOver() throws Exception {
-        String id = enabled(alice);
-        TestCluster.Node node = cluster.node(0);
-        cluster.timers.advance(RoutingAndSessionWiring.TICK);
-        cluster.settle();
-        cluster.log().stall(node.id);
-        alice.chat(bob.jid, "abandoned");
-        TestCluster.awaitCondition(
-                "the message is submitted", () -> cluster.log().held(node.id) == 1);
-
-        chat(
-                resumed(alice, 2, id, 0, 0),
-                bob.jid.toString(),
-                "<body>later</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
-        bob.expectMessage("later");
-        cluster.log().release(node.id);
-
-        cluster.settle();
-        bob.expectNothing();
-    }
-
-    @Test
-    void aRefusedMessageIsNotDeliveredWhenItIsResentAfterAFailover() throws Exception {
-        String id = enabled(alice);
-        cluster.timers.advance(RoutingAndSessionWiring.TICK); // Confirms the delivery of the initial presence.
-        cluster.settle();
-        cluster.node(0).barriersBlocked = true;
-        failCommitOf("refused");
-        alice.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString());
-        loseNode(0);
-
-        resumed(alice, 2, id, 1, 0).chat(bob.jid, "refused").chat(bob.jid, "next");
-        bob.expectMessage("next");
     }
 
     @Test

@@ -22,6 +22,7 @@ import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** A call bridge learns who has left, whichever of its connections had received their presence. */
 final class ComponentDepartureTest extends PictureFixture {
@@ -165,7 +166,7 @@ final class ComponentDepartureTest extends PictureFixture {
     }
 
     @Test
-    void aResentJoinAfterAnAcknowledgedLogoutIsADuplicate() throws Exception {
+    void aReplayedJoinAfterAnAcknowledgedLogoutIsADuplicate() throws Exception {
         String id = enabled(alice);
         send(alice, JOIN);
         send(alice, LOGOUT);
@@ -174,12 +175,12 @@ final class ComponentDepartureTest extends PictureFixture {
         cluster.node(0).barriersBlocked = true;
         send(alice, JOIN);
         loseNode(0);
-        send(resumed(alice, 1, id, received(alice).size(), 2), JOIN);
+        resumed(alice, 1, id, received(alice).size(), 3);
         assertEquals(2, received(bridge, Presence.Type.AVAILABLE).size());
     }
 
     @Test
-    void aResentLogoutDoesNotUndoALaterJoin() throws Exception {
+    void aReplayedLogoutDoesNotUndoALaterJoin() throws Exception {
         String id = enabled(alice);
         send(alice, JOIN);
         pass(2);
@@ -188,14 +189,19 @@ final class ComponentDepartureTest extends PictureFixture {
         send(alice, LOGOUT);
         send(alice, JOIN);
         loseNode(0);
-        alice = resumed(alice, 1, id, received(alice).size(), 1);
-        send(alice, LOGOUT);
-        send(alice, JOIN);
+        CompletableFuture<ResumeResult> resumption = alice.resuming(
+                cluster.node(1),
+                new Peer(cluster.loop(), alice.jid.bare()),
+                id,
+                received(alice).size());
+        cluster.settle();
+        cluster.node(1).onReturned(cluster.node(0).id); // The broadcasts went to the lost node too.
+        assertEquals(3, ((ResumeResult.Resumed) TestCluster.await(resumption)).handled());
         assertEquals(List.of("in the call"), List.copyOf(available(bridge).values()));
     }
 
     @Test
-    void aResentJoinDoesNotUndoADepartureThatOnlyTheNewConnectionHasReceived() throws Exception {
+    void aReplayedJoinDoesNotUndoADepartureThatOnlyTheNewConnectionHasReceived() throws Exception {
         Presence leave = Presence.of(Presence.Type.UNAVAILABLE, null, CALL);
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
@@ -208,8 +214,8 @@ final class ComponentDepartureTest extends PictureFixture {
         send(alice, leave);
         awaitAvailable(bridge, Map.of());
         loseNode(0);
-        alice = resumed(alice, 1, id, 0, 0);
-        alice.send(JOIN).send(leave).chat(CALL, "last");
+        alice = resumed(alice, 1, id, 0, 2);
+        alice.chat(CALL, "last");
         bridge.expectMessage("last");
     }
 

@@ -200,11 +200,15 @@ final class ComponentLossTest {
     }
 
     @Test
-    void aBridgeThatDoesNotReadDelaysAcknowledgementsOnlyForSomeSeconds() throws Exception {
+    void aBridgeThatDoesNotReadDelaysAcknowledgementsUntilAnotherConnectionHasTheStanza() throws Exception {
         alice.enable(true, 0);
-        cluster.node(0).component("cb1").blockWrites();
+        Peer hung = cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 1);
         pass(8);
+        assertFalse(alice.safe().isDone());
+        hung.breakConnection();
+        cluster.node(1).component("cb1");
+        pass(1);
         assertEquals(1, TestCluster.await(alice.safe()));
     }
 

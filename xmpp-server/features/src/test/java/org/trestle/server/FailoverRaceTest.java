@@ -45,6 +45,7 @@ final class FailoverRaceTest extends ArchiveFixture {
 
     @Test
     void aSenderThatMovesResendsWhatItsPreviousNodeBuffers() throws Exception {
+        disableReplay();
         String sender = enabled(alice);
         String recipient = enabled(bob);
         loseNode(1);
@@ -94,7 +95,7 @@ final class FailoverRaceTest extends ArchiveFixture {
     }
 
     @Test
-    void aMessageThatIsResentLateToANewSessionHasADelayStamp() throws Exception {
+    void aMessageThatIsReplayedLateToANewSessionHasADelayStamp() throws Exception {
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
         cluster.node(0).dropsFrames = frame -> !FrameType.isReplication(frame);
@@ -105,9 +106,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         sendDirectly(alice, "later");
         assertNull(next.expectMessage("later").child("delay", "urn:xmpp:delay"));
 
-        Peer moved = resumed(alice, 1, id, 0, 0);
-        sendDirectly(moved, "in flight");
-        sendDirectly(moved, "later");
+        resumed(alice, 1, id, 0, 2);
         assertNotNull(next.expectMessage("in flight").child("delay", "urn:xmpp:delay"));
         next.expectNothing();
     }

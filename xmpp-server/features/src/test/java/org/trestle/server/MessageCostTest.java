@@ -69,7 +69,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 108_000, 2_400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 115_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }

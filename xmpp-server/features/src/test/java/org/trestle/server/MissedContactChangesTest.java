@@ -2,7 +2,6 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -173,7 +172,7 @@ final class MissedContactChangesTest extends PictureFixture {
     }
 
     @Test
-    void aJoinThatThePreviousNodeCommitsAfterTheDepartureIsUndone() throws Exception {
+    void aJoinThatThePreviousNodeCommitsAfterTheDepartureIsRejected() throws Exception {
         Jid occupant = Jid.of(RoomClients.ROOM + "/alice");
         RoomClients.enter(bob, "bob");
         received(bob);
@@ -186,8 +185,6 @@ final class MissedContactChangesTest extends PictureFixture {
         send(alice, Presence.of(Presence.Type.UNAVAILABLE, null, occupant));
         assertEquals(1, received(bob, Presence.Type.UNAVAILABLE).size());
         cluster.log().release(cluster.node(0).self());
-        assertTrue(available(bob).containsKey(occupant));
-        pass(2);
         assertFalse(available(bob).containsKey(occupant));
     }
 

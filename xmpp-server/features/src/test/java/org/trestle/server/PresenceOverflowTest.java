@@ -1,6 +1,7 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
@@ -12,7 +13,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionLimits;
-import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Exceeding what a node remembers of presence and rosters causes a resynchronization or an error. */
 final class PresenceOverflowTest extends PictureFixture {
@@ -30,8 +31,7 @@ final class PresenceOverflowTest extends PictureFixture {
             }
         }
         Peer fresh = new Peer(cluster.loop(), alice.jid.bare());
-        alice.resume(cluster.node(2), fresh, id, count);
-        assertEquals(StreamError.Condition.RESET, fresh.ended().condition());
+        assertInstanceOf(ResumeResult.Failed.class, alice.resume(cluster.node(2), fresh, id, count));
     }
 
     @Test

@@ -128,8 +128,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         sendWithoutQuorum(sent);
         quorumReturns();
 
-        Peer again = resumed(alice, resumesOn, id, 0, 0);
-        sent.forEach(again::send);
+        Peer again = resumed(alice, resumesOn, id, 0, 4);
         again.send(groupchat("end"));
 
         assertEquals(List.of("1", "2", "muted", "3"), transcript(bob));
@@ -145,10 +144,8 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         sendWithoutQuorum(List.of(join));
         cluster.cutOff(cluster.node(0));
         cluster.declareLost(cluster.node(0));
-        Peer again = resumed(alice, 2, id, 0, 0);
-        again.send(join)
-                .send(Presence.of(Presence.Type.UNAVAILABLE, null, other))
-                .send(groupchat("end"));
+        Peer again = resumed(alice, 2, id, 0, 1);
+        again.send(Presence.of(Presence.Type.UNAVAILABLE, null, other)).send(groupchat("end"));
         transcript(again);
 
         cluster.log().cut(cluster.node(0).id, false);
@@ -164,9 +161,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         cluster.log().stall(cluster.node(0).id);
         alice.send(status("old"));
         await(() -> cluster.log().held(cluster.node(0).id) > 0);
-        FutureTask<Peer> resuming = new FutureTask<>(() -> resumed(alice, 2, id, 0, 0));
-        new Thread(resuming).start();
-        Peer again = resuming.get().send(status("old")).send(status("new")).send(groupchat("end"));
+        Peer again = resumed(alice, 2, id, 0, 1).send(status("new")).send(groupchat("end"));
         assertEquals(List.of("old", "new"), transcript(bob));
 
         cluster.log().release(cluster.node(0).id);
@@ -186,8 +181,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
                 .toList();
         sendWithoutQuorum(sent);
         quorumReturns();
-        Peer again = resumed(alice, 2, id, 0, 0);
-        sent.forEach(again::send);
+        Peer again = resumed(alice, 2, id, 0, 3);
         again.chat(Jid.of("carol@trestle.test"), "end");
         again.expectNothing();
 
@@ -197,7 +191,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void rosterChangesAreNotAcknowledgedBeforeTheyAreCommittedAndKeepTheirOrder() throws Exception {
+    void rosterChangesThatWereNotCommittedAreReplayedInTheirOrder() throws Exception {
         addAccount(ALICE);
         String id = resumable();
         List<Iq> sent = List.of("first", "second", "third").stream()
@@ -208,8 +202,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         sendWithoutQuorum(sent);
         quorumReturns();
 
-        Peer again = resumed(alice, 2, id, 0, 0);
-        sent.forEach(again::send);
+        Peer again = resumed(alice, 2, id, 0, 3);
 
         for (Iq each : sent) {
             again.expectIq(Iq.Type.RESULT, each.id());
@@ -224,12 +217,12 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aPresenceThatWasNotCommittedIsNotAcknowledged() throws Exception {
+    void aPresenceThatWasNotCommittedIsReplayed() throws Exception {
         String id = resumable();
         sendWithoutQuorum(List.of(Presence.of(Presence.Type.AVAILABLE, null, null)));
         quorumReturns();
 
-        resumed(alice, 2, id, 0, 0).expectNothing();
+        resumed(alice, 2, id, 0, 1).expectPresence(Presence.Type.AVAILABLE, alice.jid);
     }
 
     @Test
@@ -298,10 +291,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         sendWithoutQuorum(List.of(groupchat("1"), groupchat("2")));
         quorumReturns();
 
-        Peer again = resumed(alice, 0, id, 0, 0)
-                .send(groupchat("1"))
-                .send(groupchat("2"))
-                .send(groupchat("end"));
+        Peer again = resumed(alice, 0, id, 0, 2).send(groupchat("end"));
 
         assertEquals(
                 List.of("1", "2"),
@@ -309,7 +299,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aNodeThatHasRestartedDoesNotRepeatRoomMessagesThatAreSentAgain() throws Exception {
+    void aNodeThatHasRestartedDoesNotRepeatRoomMessagesThatItReplays() throws Exception {
         String id = meet();
         cluster.node(0).barriersBlocked = true;
         alice.send(groupchat("1")).send(groupchat("2"));
@@ -318,8 +308,8 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         loseNode(0);
         cluster.addNode();
 
-        Peer again = resumed(alice, 3, id, 0, 0);
-        again.send(groupchat("1")).send(groupchat("2")).send(groupchat("3")).send(groupchat("end"));
+        Peer again = resumed(alice, 3, id, 0, 2);
+        again.send(groupchat("3")).send(groupchat("end"));
 
         assertEquals(List.of("1", "2", "3"), transcript(again));
         assertEquals(List.of("3"), transcript(bob));

@@ -2,11 +2,9 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +16,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.route.bus.FrameType;
 
-/** Whatever a client resends after a failover, each of its stanzas arrives once, on every path. */
+/** After a failover, each stanza arrives once on every path, whether the server replays it or the client resends it. */
 final class ResendingHabitsTest extends ArchiveFixture {
     private static final String DELAY = "<delay xmlns='urn:xmpp:delay' stamp='2020-01-01T00:00:00Z'/>";
 
@@ -47,17 +45,24 @@ final class ResendingHabitsTest extends ArchiveFixture {
     static Stream<Arguments> habits() {
         return Stream.of(Path.values())
                 .flatMap(path -> Stream.of(
-                        Arguments.of(path, "", ""), Arguments.of(path, "b", ""), Arguments.of(path, "abc", DELAY)));
+                        Arguments.of(path, true, "", ""),
+                        Arguments.of(path, false, "", ""),
+                        Arguments.of(path, false, "b", ""),
+                        Arguments.of(path, false, "abc", DELAY)));
     }
 
     @ParameterizedTest
     @MethodSource("habits")
-    void onlyTheSameStanzaIsADuplicate(Path path, String resent, String extension) throws Exception {
+    void onlyTheSameStanzaIsADuplicate(Path path, boolean isReplayed, String resent, String extension)
+            throws Exception {
         Peer recipient = path == Path.COMPONENT ? cluster.node(1).component("cb1") : bob;
         if (path == Path.ROOM) {
             RoomClients.joinAll(alice, bob, cluster.node(2).client("carol", "c"));
         } else if (path == Path.OFFLINE) {
             bobLeaves();
+        }
+        if (!isReplayed) {
+            disableReplay();
         }
         String id = enabled(alice);
         cluster.timers.advance(Duration.ofSeconds(1)); // This confirms Alice's presence, for which the log would wait.
@@ -73,12 +78,13 @@ final class ResendingHabitsTest extends ArchiveFixture {
         }
         loseNode(0);
 
-        Peer again = resumed(alice, 2, id, 0, 0);
+        int handled = isReplayed ? 3 : 0;
+        Peer again = resumed(alice, 2, id, 0, handled);
         path.send(again, resent, extension);
         path.send(again, "xaz", "");
 
         if (path == Path.OFFLINE) {
-            assertEquals(resent.length() + 3, TestCluster.await(again.safe()));
+            assertEquals(handled + resent.length() + 3, TestCluster.await(again.safe()));
             recipient = cluster.node(1).client("bob", "b");
             recipient.ignoresPresence = true;
             expect(recipient.send(Presence.of(Presence.Type.AVAILABLE, null, null)), "abc");
@@ -88,6 +94,7 @@ final class ResendingHabitsTest extends ArchiveFixture {
 
     @Test
     void aSecondFailoverInTheMiddleOfResendingRepeatsNothing() throws Exception {
+        disableReplay();
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
         Path.DIRECT.send(alice, "abc", "");
@@ -105,6 +112,7 @@ final class ResendingHabitsTest extends ArchiveFixture {
 
     @Test
     void aPingAheadOfTheResentStanzasDoesNotMakeThemNew() throws Exception {
+        disableReplay();
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
         Path.DIRECT.send(alice, "aa", "");
@@ -132,7 +140,7 @@ final class ResendingHabitsTest extends ArchiveFixture {
     }
 
     @Test
-    void aFencedNodeDoesNotDeliverWhatTheClientHasPassedOver() throws Exception {
+    void aFencedNodeDoesNotRepeatWhatTheNextNodeHasReplayed() throws Exception {
         String id = enabled(alice);
         Peer carol = cluster.node(2).client("carol", "c");
         TestCluster.Node fenced = cluster.node(0);
@@ -142,14 +150,13 @@ final class ResendingHabitsTest extends ArchiveFixture {
         cluster.settle();
         cluster.node(2).cutOff = false;
         cluster.declareLost(fenced);
-        resumed(alice, 1, id, 0, 0).message(Message.Type.HEADLINE, carol.jid.toString(), "x");
-        expect(carol, "x");
+        resumed(alice, 1, id, 0, 1).message(Message.Type.HEADLINE, carol.jid.toString(), "x");
+        expect(carol, "ax");
 
         fenced.lanes.get(0).execute(() -> fenced.onReturned(cluster.node(2).id));
 
         cluster.settle();
         carol.expectNothing();
-        assertEquals(1, fenced.counted("xmpp.route.dropped", "why", "overtaken"));
     }
 
     @Test
@@ -159,15 +166,15 @@ final class ResendingHabitsTest extends ArchiveFixture {
         cluster.log().stall(previous.id);
         Path.ARCHIVED.send(alice, "a", "");
         TestCluster.awaitCondition("the commit waits", () -> cluster.log().held(previous.id) > 0);
-        // The commit takes longer than the move would, but not as long as the node waits for it on the same event loop.
-        alice.loop.schedule(() -> cluster.log().release(previous.id), 1, TimeUnit.SECONDS);
-        Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "x", "");
+        Path.DIRECT.send(resumed(alice, 2, id, 0, 1), "x", "");
+        cluster.log().release(previous.id);
         expect(bob, "ax");
+        bob.expectNothing();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aCommitThatFailsDuringAPauseIsRefusedOnlyIfTheNodeKeepsItsLease(boolean keepsLease) throws Exception {
+    void aCommitThatFailsDuringAPauseIsFinishedByTheSessionsOwner(boolean keepsLease) throws Exception {
         String id = enabled(alice);
         TestCluster.Node paused = cluster.node(0);
         cluster.log().stall(paused.id);
@@ -179,14 +186,14 @@ final class ResendingHabitsTest extends ArchiveFixture {
         assertNull(alice.next());
         if (keepsLease) {
             paused.leaseDecision.complete(null);
-            assertTrue(alice.expect().isError());
+            cluster.timers.advance(Duration.ofMillis(100));
         } else {
             paused.serve(false);
             paused.leaseDecision.complete(null);
             loseNode(0);
-            Path.ARCHIVED.send(resumed(alice, 2, id, 0, 0), "a", "");
-            expect(bob, "a");
+            resumed(alice, 2, id, 0, 1);
         }
+        expect(bob, "a");
     }
 
     private static void expect(Peer recipient, String letters) throws Exception {

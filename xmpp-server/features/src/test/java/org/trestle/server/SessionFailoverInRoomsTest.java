@@ -97,7 +97,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aResentMessageWithoutIdIsDeliveredOnce() throws Exception {
+    void aReplayedMessageWithoutIdIsDeliveredOnce() throws Exception {
         enter(bob);
         enter(alice);
         bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
@@ -108,7 +108,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         alice.send(first);
         bob.expectMessage("1");
         loseNode(0);
-        resumed(alice, 2, id, 0, 0).send(first).message(Message.Type.GROUPCHAT, ROOM, "2");
+        resumed(alice, 2, id, 0, 1).message(Message.Type.GROUPCHAT, ROOM, "2");
         bob.expectMessage("2");
     }
 
@@ -137,22 +137,22 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aResentPresenceIsBroadcastOnce() throws Exception {
+    void aReplayedPresenceIsBroadcastOnce() throws Exception {
         Jid occupant = Jid.of(ROOM + "/alice");
         Presence update = Presence.of(Presence.Type.AVAILABLE, null, occupant);
-        resendAfterFailover(List.of(update, update));
+        replayAfterFailover(List.of(update, update));
     }
 
     @Test
-    void resentStanzasDoNotBringBackAnOccupantThatHasLeft() throws Exception {
+    void replayedStanzasDoNotBringBackAnOccupantThatHasLeft() throws Exception {
         Jid occupant = Jid.of(ROOM + "/alice");
         Presence leave = Presence.of(Presence.Type.UNAVAILABLE, null, occupant);
         Presence join = Presence.of(Presence.Type.AVAILABLE, null, occupant, RoomClients.x());
-        resendAfterFailover(List.of(Presence.of(Presence.Type.AVAILABLE, null, occupant), leave, join, leave));
+        replayAfterFailover(List.of(Presence.of(Presence.Type.AVAILABLE, null, occupant), leave, join, leave));
     }
 
     /** Commits Alice's stanzas without replicating their count. Bob must see them once, and then her new presence. */
-    private void resendAfterFailover(List<Presence> sent) throws Exception {
+    private void replayAfterFailover(List<Presence> sent) throws Exception {
         Jid occupant = Jid.of(ROOM + "/alice");
         enter(bob);
         enter(alice);
@@ -165,8 +165,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
             bob.expectPresence(each.type(), occupant);
         }
         loseNode(0);
-        Peer again = resumed(alice, 2, id, 0, 0);
-        sent.forEach(again::send);
+        Peer again = resumed(alice, 2, id, 0, sent.size());
         again.send(Presence.of(Presence.Type.AVAILABLE, null, occupant, RoomClients.x()));
         again.message(Message.Type.GROUPCHAT, ROOM, "1");
         bob.expectPresence(Presence.Type.AVAILABLE, occupant);

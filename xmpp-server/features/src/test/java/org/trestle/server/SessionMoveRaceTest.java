@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.TestCluster.await;
 
 import io.netty.buffer.ByteBuf;
@@ -261,7 +260,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
-    void aNodeThatHasNeverHadAStandbyRecognizesAResentMessage() throws Exception {
+    void aNodeThatHasNeverHadAStandbyRecognizesAReplayedMessage() throws Exception {
         String id = enabled(alice);
         alice.chat(bob.jid, "acknowledged");
         bob.expectMessage("acknowledged");
@@ -276,8 +275,8 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         TestCluster.Node restarted = cluster.addNode();
         assertNull(restarted.standbys.standbyOf(restarted.id));
 
-        Peer moved = resumed(alice, 3, id, 0, 1);
-        moved.chat(bob.jid, "once").chat(bob.jid, "next");
+        Peer moved = resumed(alice, 3, id, 0, 2);
+        moved.chat(bob.jid, "next");
         bob.expectMessage("next");
     }
 
@@ -423,12 +422,15 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.node(0).jammed(true);
         chat(bob, alice.jid.toString(), "<body>first</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
         cluster.settle();
-        long start = System.nanoTime();
 
-        CompletableFuture<Long> waited =
-                bob.resuming(cluster.node(2), newConnection(), id, 0).thenApply(resumed -> System.nanoTime() - start);
+        CompletableFuture<ResumeResult> attempt = bob.resuming(cluster.node(2), newConnection(), id, 0);
+        cluster.timers.advance(Duration.ofSeconds(2));
+        assertFalse(attempt.isDone());
 
-        assertTrue(await(waited) >= Duration.ofMillis(1500).toNanos(), "the handover waits until its time limit");
+        cluster.node(0).jammed(false);
+        assertEquals(1, ((ResumeResult.Resumed) await(attempt)).handled());
+        alice.expectMessage("first");
+        alice.expectNothing();
     }
 
     private void beginMoveWithoutState(TestCluster.Node next, String id) throws Exception {
@@ -502,6 +504,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
 
     @Test
     void aCountBelowThatOfThePreviousReplicaIsReportedOnlyWhenTheNewStandbyHasIt() throws Exception {
+        disableReplay();
         String id = enabled(alice);
         cluster.timers.advance(RoutingAndSessionWiring.TICK);
         cluster.settle();

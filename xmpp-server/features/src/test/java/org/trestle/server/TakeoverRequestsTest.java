@@ -106,7 +106,9 @@ final class TakeoverRequestsTest {
             bridge.send(ask(alice, BRIDGE, "answered" + i, bridge).result());
             nextIq(alice);
         }
-        cluster.settle();
+        confirm(bridge, 21);
+        pass(1);
+        assertEquals(21, TestCluster.await(alice.safe()));
         cluster.kill(cluster.node(2));
         cluster.declareLost(cluster.node(2));
         Peer resumed = new Peer(cluster.loop(), alice.jid);
@@ -153,10 +155,14 @@ final class TakeoverRequestsTest {
         reconnected.expectNothing();
     }
 
-    private void exit(Peer bridge, int confirmedStanzas) throws Exception {
+    private static void confirm(Peer bridge, int stanzas) throws Exception {
         assertTrue(bridge.isNonzaHandled(Element.of("received", ConnectorProtocol.NAMESPACE)
-                .attribute("count", Integer.toString(confirmedStanzas))
+                .attribute("count", Integer.toString(stanzas))
                 .build()));
+    }
+
+    private void exit(Peer bridge, int confirmedStanzas) throws Exception {
+        confirm(bridge, confirmedStanzas);
         assertTrue(bridge.isNonzaHandled(ConnectorProtocol.RELEASE));
         bridge.breakConnection();
     }

@@ -8,9 +8,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 
 /** A stanza never both arrives and is answered with a definite error, in either order. */
@@ -46,6 +48,7 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         RoomClients.ROOM + "/bob,true"
     })
     void onlyAResentRequestForAnEndedSessionHasAnUnknownOutcome(String to, boolean lags) throws Exception {
+        disableReplay();
         String id = joinAndStopAcknowledging();
         alice.send(request(to, "resent"));
         bob.expectIq(Iq.Type.SET, "resent");
@@ -64,8 +67,25 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         assertFalse(isUnknown(again.send(request(to, "new")), "new"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"bob@trestle.test/b", RoomClients.ROOM + "/bob"})
+    void aReplayedRequestForAnEndedSessionHasAnUnknownOutcome(String to) throws Exception {
+        String id = joinAndStopAcknowledging();
+        alice.send(request(to, "replayed"));
+        bob.expectIq(Iq.Type.SET, "replayed");
+        loseNode(0);
+        bob.closeStream();
+        cluster.timers.advance(Duration.ofSeconds(1)); // The room removes Bob.
+
+        Peer again = resumed(alice, 2, id, 0, 1);
+
+        again.expectPresence(Presence.Type.UNAVAILABLE, Jid.of(RoomClients.ROOM + "/bob"));
+        assertTrue(isUnknown(again, "replayed"));
+        assertFalse(isUnknown(again.send(request(to, "new")), "new"));
+    }
+
     @Test
-    void aRequestThatARoomHasRefusedDoesNotArriveWhenItIsResent() throws Exception {
+    void aRequestThatARoomHasRefusedDoesNotArriveWhenItIsReplayed() throws Exception {
         String to = RoomClients.ROOM + "/dave";
         String id = joinAndStopAcknowledging();
         assertFalse(isUnknown(alice.send(request(to, "refused")), "refused"));
@@ -74,13 +94,13 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         dave.ignoresPresence = true;
         RoomClients.subject(RoomClients.enter(dave, "dave"));
 
-        resumed(alice, 2, id, 1, 0).send(request(to, "refused")).send(request(to, "new"));
+        resumed(alice, 2, id, 1, 1).send(request(to, "new"));
 
         dave.expectIq(Iq.Type.SET, "new");
     }
 
     @Test
-    void aGroupMessageThatARoomHasRefusedDoesNotArriveWhenItIsResent() throws Exception {
+    void aGroupMessageThatARoomHasRefusedDoesNotArriveWhenItIsReplayed() throws Exception {
         RoomClients.joinAll(alice, bob, cluster.node(2).client("carol", "c"));
         Peer dave = cluster.node(0).client("dave", "d");
         dave.ignoresPresence = true;
@@ -94,9 +114,7 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         RoomClients.subject(RoomClients.enter(dave, "dave"));
         loseNode(0);
 
-        resumed(dave, 2, id, 1, 0)
-                .message(Message.Type.GROUPCHAT, RoomClients.ROOM, "refused")
-                .message(Message.Type.GROUPCHAT, RoomClients.ROOM, "new");
+        resumed(dave, 2, id, 1, 2).message(Message.Type.GROUPCHAT, RoomClients.ROOM, "new");
 
         bob.expectMessage("new");
     }

@@ -242,6 +242,9 @@ final class Faults {
         } else {
             schedule(first, world.any(theme.firstFaults()), 0);
         }
+        if (theme == Theme.MOVING_SENDERS) {
+            moveSenders();
+        }
         if (theme == Theme.OVERLOAD) {
             for (int i = 0; i < 10; i++) {
                 world.after(200, 1_000, () -> workload.burst(60));
@@ -268,6 +271,23 @@ final class Faults {
                     workload.breakConnection();
                     pending--;
                 });
+            });
+        }
+    }
+
+    /** The moves that include a recipient are a second apart, so that the delays of their packets do not add up to a broken link. */
+    private void moveSenders() {
+        boolean movesRecipients = world.chance(40);
+        for (int move = 0; move < 6; move++) {
+            pending++;
+            int from = movesRecipients ? move * 1_000 : 0;
+            world.after(from, movesRecipients ? from + 200 : 4_000, () -> {
+                if (movesRecipients) {
+                    workload.moveSenderAndRecipient(this::delayPackets);
+                } else {
+                    workload.moveSender();
+                }
+                world.after(901, 901, () -> pending--);
             });
         }
     }

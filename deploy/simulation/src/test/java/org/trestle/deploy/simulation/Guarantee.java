@@ -23,7 +23,7 @@ import org.trestle.deploy.simulation.runtime.StanzaCopies.Way;
 import org.trestle.deploy.simulation.workload.Workload;
 
 /**
- * Checks a history with the rules of the fault tests, and with two more about errors. A violation is tolerated only if an
+ * Checks a history with the rules of the fault tests, and with three more about errors and counts. A violation is tolerated only if an
  * {@link Excuse} follows from where the copies of its own stanza were. The rules' own exemptions are ignored. A single fault
  * excuses no loss, no duplicate and no change of order within a path for a connector.
  */
@@ -31,6 +31,7 @@ final class Guarantee {
     private static final String LOSS = "NoLossRule";
     private static final String BOUNCE = "NoBounceRule";
     private static final String FALSE_REFUSAL = "NoFalseRefusalRule";
+    private static final String GIVEN_UP = "GivenUpRule";
     private static final String UNKNOWN_OUTCOME = "may-or-may-not";
 
     /** A numbered stanza, and the event in which it was sent. */
@@ -76,8 +77,12 @@ final class Guarantee {
         }
     }
 
-    /** Reports each violation, or its excuse. */
-    void check(Consumer<String> violations, Consumer<Excuse> excuses) {
+    /**
+     * Reports each violation, or its excuse.
+     *
+     * @param givenUp the numbers of the stanzas that a resumption has not counted, and that were not resent
+     */
+    void check(Set<String> givenUp, Consumer<String> violations, Consumer<Excuse> excuses) {
         List<Finding> findings = new ArrayList<>(HistoryVerdict.of(events).findingsIncludingExempted());
         for (HistoryEvent event : events) {
             if (event.type() == EventType.RETURNED) {
@@ -88,6 +93,11 @@ final class Guarantee {
                                 : new Finding(FALSE_REFUSAL, "both refused and delivered", List.of(arrival, event)));
             }
         }
+        givenUp.stream()
+                .map(firstArrivals::get)
+                .filter(Objects::nonNull)
+                .forEach(arrival -> findings.add(new Finding(
+                        GIVEN_UP, "arrived, although its client was told that it was not handled", List.of(arrival))));
         for (Finding finding : findings) {
             Excuse excuse = excuse(finding);
             if (excuse == null) {
@@ -135,6 +145,7 @@ final class Guarantee {
             case "OrderingRule" -> concerned.size() == 2 ? forOrder(stanza, concerned.get(1), last) : null;
             case BOUNCE -> forBounce(stanza, last.argument(2));
             case FALSE_REFUSAL -> forFalseRefusal(stanza, involved.get(0), last);
+            case GIVEN_UP -> when(hasCopyInDoubleFailure(stanza), Excuse.DOUBLE_FAILURE_REPEAT);
             case "ArchiveExactlyOnceRule" -> forArchive(concerned, finding.reason());
             default -> null;
         };

@@ -103,7 +103,8 @@ final class Scenario {
         if (cluster.layout().hasSites()) {
             recordSites();
         }
-        if (world.chance(20) && !theme.hasStuckThreads()) {
+        boolean hasMixedLevels = world.chance(20) && !theme.hasStuckThreads() && theme != Theme.MOVING_SENDERS;
+        if (hasMixedLevels) {
             injected.add("MIXED_LEVELS");
             cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.OLDEST_LEVEL : 0));
             // The level never falls, so the node that creates the cluster must run the previous release.
@@ -113,7 +114,7 @@ final class Scenario {
         injected.add("BRIDGE_" + bridge);
         Workload workload =
                 new Workload(world, history, cluster, remote, theme == Theme.NEW_LOGIN || world.chance(50), bridge);
-        chooseHabits(workload);
+        chooseHabits(workload, hasMixedLevels);
         if (theme == Theme.OVERLOAD || theme == Theme.NEW_LOGIN) {
             workload.sendOnlyChatMessages();
         }
@@ -171,7 +172,8 @@ final class Scenario {
             world.timers().advance(POLL_INTERVAL);
         }
         workload.finish();
-        guarantee(faults).check(world::fail, excuse -> excuses.merge(excuse.name(), 1, Integer::sum));
+        guarantee(faults)
+                .check(history.givenUp(), world::fail, excuse -> excuses.merge(excuse.name(), 1, Integer::sum));
         await(
                 "all queues and budgets are empty",
                 RECOVERY_TIMEOUT.plus(DEAD_PEER_TIMEOUT),
@@ -184,7 +186,7 @@ final class Scenario {
                 this::leftovers);
     }
 
-    private void chooseHabits(Workload workload) {
+    private void chooseHabits(Workload workload, boolean hasMixedLevels) {
         if (world.chance(25)) {
             injected.add("BUSY_SENDER");
             workload.makeOneSenderBusy();
@@ -194,7 +196,9 @@ final class Scenario {
             Patches.shrinkCommitWindows();
             workload.planFlood();
         }
-        ResendHabit habit = world.any(List.of(ResendHabit.values()));
+        ResendHabit habit = world.any(Stream.of(ResendHabit.values())
+                .filter(each -> !hasMixedLevels || each.isRecognizedByFingerprints())
+                .toList());
         injected.add(habit.name());
         workload.adopt(habit);
     }

@@ -46,7 +46,9 @@ enum Theme {
             Kind.STALLED_DISK,
             Kind.QUORUM_LOSS,
             Kind.QUORUM_LOSS,
-            Kind.STUCK_THREAD);
+            Kind.STUCK_THREAD),
+    /** Clients move again and again while their stanzas are in flight, and so do their recipients. */
+    MOVING_SENDERS(Kind.OF_ONE_NODE);
 
     static final int PERIOD = 16;
 
@@ -71,7 +73,7 @@ enum Theme {
         if (Math.floorMod(seed, PERIOD) == PERIOD - 2) {
             return Math.floorMod(seed, 2 * PERIOD) < PERIOD ? STUCK_THREAD : LONG_OUTAGE;
         }
-        return values()[Math.min(Math.floorMod(seed, PERIOD), ANYTHING.ordinal())];
+        return Math.floorMod(seed, PERIOD) == PERIOD - 1 ? MOVING_SENDERS : values()[Math.floorMod(seed, PERIOD)];
     }
 
     /** Returns the percentage of the seeds whose cluster has two sites and a witness. */
@@ -79,7 +81,8 @@ enum Theme {
         return switch (this) {
             case SITE_FAILURE, SITE_FAILURE_DURING_FAILOVER -> 100;
             case INTERRUPTED_MOVE, HALF_BROKEN_LINK -> 40;
-            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING, STUCK_THREAD, LONG_OUTAGE -> 15;
+            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING, STUCK_THREAD, LONG_OUTAGE, MOVING_SENDERS ->
+                15;
             default -> 0;
         };
     }

@@ -1,9 +1,6 @@
 package org.trestle.xmpp.archive;
 
 import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -18,7 +15,7 @@ import org.trestle.xmpp.endpoint.ForwardedSource;
 
 /**
  * The replicated table that prevents duplicates in archives. For each sending session, it holds the sequence number of
- * the last archived message. The state machine archives a message only if its sequence number is later than the stored
+ * the last archived message or room message. The state machine archives a message only if its sequence number is later than the stored
  * one. A message that a client resends after a failover is therefore archived only once, even if the session's previous
  * node commits it concurrently.
  *
@@ -33,7 +30,6 @@ public final class ArchiveDeduplicationTable {
     public static final char ACCOUNTS = 'a';
     public static final char ROOMS = 'r';
 
-    private static final char JOURNAL = 'j';
     private static final char FIRST_COPY = 'A';
     private static final int COPY_CHANNELS = 26;
     private static final String STREAM_PREFIX = "/s";
@@ -58,21 +54,15 @@ public final class ArchiveDeduplicationTable {
         return sender.bare() + "/" + channel + session;
     }
 
-    /** Makes the log reject a session's messages up to this number. Completes when all nodes have applied those that preceded that. */
-    public static CompletionStage<Void> rejectUpTo(Tables tables, ConnectedPeer sender, int number) {
-        return CompletableFuture.allOf(Stream.of(ACCOUNTS, ROOMS)
-                        .map(channel -> {
-                            Change.Builder change = Change.of();
-                            requireNew(change, sender.address(), sender.id(), channel, number);
-                            return tables.commit(change.build()).toCompletableFuture();
-                        })
-                        .toArray(CompletableFuture<?>[]::new))
-                .thenCompose(committed -> tables.awaitAppliedEverywhere());
+    /** Returns the number of a session's last message to an account or a room that this node has applied, or 0. */
+    public static int lastNumberOf(Tables tables, Jid sender, String session) {
+        int toAccounts = numberIn(tables.get(TABLE, key(sender, session, ACCOUNTS)));
+        int toRooms = numberIn(tables.get(TABLE, key(sender, session, ROOMS)));
+        return toAccounts == 0 || (toRooms != 0 && toRooms - toAccounts > 0) ? toRooms : toAccounts;
     }
 
-    /** Returns the key of the row for the journal entries that a session's standby may lack. It ends with the session too. */
-    public static String journalKey(Jid sender, String session) {
-        return key(sender, session, JOURNAL);
+    private static int numberIn(@Nullable Row row) {
+        return row == null ? 0 : ByteBuffer.wrap(row.value()).getInt();
     }
 
     /** Returns whether this node has applied the commit of a session's message with this number, or of a later one. */
@@ -86,7 +76,7 @@ public final class ArchiveDeduplicationTable {
     }
 
     private static boolean covers(@Nullable Row row, int number) {
-        return row != null && ByteBuffer.wrap(row.value()).getInt() - number >= 0;
+        return row != null && numberIn(row) - number >= 0;
     }
 
     /** Like {@link #requireNew}, for a message from a connector, or on a resumable stream from another server. */

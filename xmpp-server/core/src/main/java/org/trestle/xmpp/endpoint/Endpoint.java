@@ -427,15 +427,23 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
             return CompletableFuture.failedFuture(
                     new ClusterUnavailableException("this node no longer serves the stream; nothing was written"));
         }
-        CompletionStage<Tables.Outcome> outcome = tables.awaitOutcome(
-                resendsUnacknowledged() ? tables.commitInEpoch(context.self().get(), change) : tables.commit(change));
+        CompletionStage<Tables.Outcome> outcome = tables.awaitOutcome(submitFenced(tables, change));
         onLoop(() -> order().trackCommit(outcome, this, tables));
         return outcome.exceptionallyCompose(failure -> {
+            onCommitFailed();
             // Commits time out during a pause. An error would be false if the peer then resent the stanza to another
             // node.
             CompletionStage<?> decided = context.replication().pendingLeaseDecision();
             return decided == null ? outcome : decided.thenCompose(done -> outcome);
         });
+    }
+
+    /** Called on any thread, before the caller of {@link #commit} learns of a failure. */
+    protected void onCommitFailed() {}
+
+    /** Submits a change that must not take effect after the peer has continued on another node. Thread-safe. */
+    protected CompletionStage<Tables.Outcome> submitFenced(Tables tables, Change change) {
+        return resendsUnacknowledged() ? tables.commitInEpoch(context.self().get(), change) : tables.commit(change);
     }
 
     /** Returns whether this node has stopped serving the peer, which can continue only on another stream. Thread-safe. */

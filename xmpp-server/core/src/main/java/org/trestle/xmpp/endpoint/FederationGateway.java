@@ -37,7 +37,7 @@ public interface FederationGateway {
         public void receive(NodeId from, ByteBuf frame, boolean senderLost) {}
 
         @Override
-        public void returned(ByteBuf frame, Duration age, boolean predatesOwnLoss, Predicate<Stanza> isFenced) {}
+        public void returned(ByteBuf frame, Duration age, Predicate<Stanza> isFenced) {}
     };
 
     /** The prefix of the session ID of a user of another server. No other session ID contains a colon. */
@@ -115,8 +115,7 @@ public interface FederationGateway {
      * Handles a federation frame that this node sent to another node and that the cluster's message bus has returned,
      * because it may not have been delivered. The frame must not be retained.
      *
-     * @param predatesOwnLoss whether this node has been declared lost since it sent the frame
      * @param isFenced tests whether a stanza must be discarded because its sender has been replaced
      */
-    void returned(ByteBuf frame, Duration age, boolean predatesOwnLoss, Predicate<Stanza> isFenced);
+    void returned(ByteBuf frame, Duration age, Predicate<Stanza> isFenced);
 }

@@ -62,26 +62,11 @@ public interface ResumptionHooks {
     CompletionStage<Tables.Outcome> commit(Tables tables, Change change);
 
     /**
-     * Returns whether the peer is expected to resume its session and resend its unacknowledged stanzas. This is the
-     * case when another node may have taken over this node's sessions. This node must then neither finish handling
-     * those stanzas nor answer them with an error. Thread-safe.
+     * Returns whether another node may continue the session. That node gets the unacknowledged stanzas again, from the
+     * journal or from the peer. This node must then neither finish handling those stanzas nor answer them with an error.
+     * Thread-safe.
      */
     default boolean willResend() {
         return false;
     }
-
-    /**
-     * Records the outcome of this node's commit of a message of the peer. Runs on the endpoint's event loop.
-     *
-     * @param channel the kind of message, within which the log compares sequence numbers
-     */
-    default void onMessageCommitted(char channel, int number, Tables.Outcome outcome) {}
-
-    /**
-     * Records a failed commit of a message that the peer {@linkplain #willResend will resend}. Runs on the endpoint's event
-     * loop.
-     *
-     * @param onSkipped runs if this node commits a later message of the channel, because the log then rejects the resend
-     */
-    default void leaveToResend(char channel, int number, Runnable onSkipped) {}
 }

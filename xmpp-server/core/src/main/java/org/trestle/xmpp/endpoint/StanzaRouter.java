@@ -60,11 +60,6 @@ public interface StanzaRouter {
         route(error, null);
     }
 
-    /** Returns whether the session that has sent a stanza still exists, but is no longer served by this node. Thread-safe. */
-    default boolean hasSenderLeft(Stanza stanza, String session) {
-        return false;
-    }
-
     /**
      * Routes a message again after a short pause, or when this node is back in service, even after a restart. Returns
      * false if the message cannot be buffered. Thread-safe.

@@ -85,6 +85,11 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         this.migration = new SessionMigration(sessions, cluster, endpoints, replicator);
         this.adoptions = new AdoptionScheduler(timers);
         this.fencedError = fencedError;
+        replicator.setAdopter(session -> {
+            if (acceptsSessions && sessions.accepting() && cluster.bus().loop() instanceof EventLoop loop) {
+                migration.adopt(session, loop);
+            }
+        });
         // This process has not seen the recent moves of the sessions that exist already.
         this.sendersMovedUntilNanos =
                 timers.nanos() + (cluster.directory().size() > 0 ? SENDER_MOVE_WINDOW.toNanos() : 0);

@@ -6,16 +6,13 @@ import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
-import org.trestle.xmpp.session.SessionAttribute;
-import org.trestle.xmpp.sm.InboundAckTracker;
 import org.trestle.xmpp.sm.ResumableStream;
 
 /** Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe. */
@@ -27,12 +24,6 @@ final class HandoverStates {
     private static final String DENIAL = "this node has neither the session nor a replica of it";
 
     private static final int BUDGET_DIVISOR = 8;
-
-    /** A node that cannot commit, or reach another node, must not keep its sessions from moving. */
-    private static final int IN_FLIGHT_WAIT_MILLIS = 1500;
-
-    /** Set for a session that was once handed over although its commits had not finished. */
-    static final SessionAttribute<Boolean> COMMITS_IN_DOUBT = SessionAttribute.flag("commits-in-doubt");
 
     private final MigratedSessionStateCache cache;
     private final FailoverRouting router;
@@ -92,57 +83,22 @@ final class HandoverStates {
         return ByteBufUtil.getBytes(out);
     }
 
-    /** Provides the state of a local session, and closes it. Runs on the session's event loop. */
+    /** Provides the state of a local session, and closes it. It waits for nothing, because the journal has what is unsettled. Runs on the session's event loop. */
     void provide(String moveId, ClientSession session, int committed) {
         session.setCsiQueue(null); // A resumed stream is active, so the deferred presence joins the queue.
         if (session.isClosed()) {
             refuse(moveId);
             return;
         }
-        InboundAckTracker inbound = ResumableStream.of(session).inbound();
-        if (inbound.journal() != null && inbound.delivered() != inbound.safe()) {
-            session.attributes().put(ResumableStream.COUNT_IN_DOUBT, true);
-        }
-        byte[] state = capture(session, committed);
-        boolean mayBeInDoubt = inbound.journal() != null && inbound.hasPendingCommits();
-        if (mayBeInDoubt) {
-            session.attributes().put(COMMITS_IN_DOUBT, true);
-        }
-        byte[] overdueState = mayBeInDoubt ? capture(session, committed) : state;
-        session.lifecycle().closeAfterMigration();
-        CompletableFuture<byte[]> provided = cache.state(moveId);
-        if (inbound.journal() != null && !inbound.isSettled()) {
-            // The client may not resend the stanzas that are in flight, and its next ones must not overtake them.
-            awaitStanzasInFlight(session.id(), inbound.hasPendingCommits())
-                    .whenComplete((arrived, failure) -> provided.complete(failure == null ? state : overdueState));
-            session.loop()
-                    .schedule(() -> provided.complete(overdueState), IN_FLIGHT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
-        } else {
-            provided.complete(state);
-        }
-    }
-
-    private byte[] capture(ClientSession session, int committed) {
         SessionReplica replica = SessionReplicaConverter.capture(session, router);
-        // The new node reports this count at once. If both nodes then fail with their site, the client
-        // resumes from this node's replica, whose count must not be lower.
-        replica.handled(ResumableStream.of(session).inbound().safe());
-        return encode(replica, committed);
-    }
-
-    private CompletionStage<?> awaitStanzasInFlight(String session, boolean hasCommits) {
-        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
-        cluster.bus().onAcknowledged(() -> acknowledged.complete(null));
-        CompletionStage<?> buffered = router.awaitBuffered(session);
-        CompletionStage<?> framesReceived =
-                buffered == null ? acknowledged : acknowledged.thenCompose(done -> buffered);
-        cluster.bus().requestAcknowledgements();
-        Tables tables = cluster.tables();
-        return hasCommits
-                ? tables.barrier()
-                        .thenCompose(done -> tables.awaitAppliedEverywhere())
-                        .thenCompose(applied -> framesReceived)
-                : framesReceived;
+        if (!(replica.journal() instanceof ReplayJournal)) {
+            // The client resends the rest. If both nodes fail, it resumes from this node's replica, whose count must
+            // not be lower.
+            replica.handled(ResumableStream.of(session).inbound().safe());
+        }
+        byte[] state = encode(replica, committed);
+        session.lifecycle().closeAfterMigration();
+        cache.state(moveId).complete(state);
     }
 
     void refuse(String moveId) {

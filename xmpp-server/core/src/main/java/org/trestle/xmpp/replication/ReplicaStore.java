@@ -42,8 +42,11 @@ final class ReplicaStore implements SessionReplicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
-    /** A snapshot that is followed by the session's journal. */
+    /** A snapshot that is followed by a journal of fingerprints. */
     static final int JOURNALED_SNAPSHOT = 22;
+
+    /** A snapshot that is followed by a journal of stanzas. */
+    static final int REPLAY_SNAPSHOT = 24;
 
     /** The record of a stanza for a session that is still being restored. */
     static final int BUFFERED = 17;
@@ -174,7 +177,7 @@ final class ReplicaStore implements SessionReplicas {
                 applyBuffered(session, BufferedStanzaRecord.read(frame.skipBytes(1)));
                 continue;
             }
-            boolean isSnapshot = kind == SNAPSHOT || kind == JOURNALED_SNAPSHOT;
+            boolean isSnapshot = kind == SNAPSHOT || kind == JOURNALED_SNAPSHOT || kind == REPLAY_SNAPSHOT;
             if (kind != DELETE && !isSnapshot && !from.equals(sources.getOrDefault(session, from))) {
                 // A record of the session's previous node has arrived late, for example after a partition. It changes
                 // that node's state of the session, and would corrupt the counts and the queue of the newer replica.

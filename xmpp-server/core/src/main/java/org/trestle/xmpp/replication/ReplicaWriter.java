@@ -10,16 +10,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointMemoryAccounting;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
-import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
+import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.session.ClientSession;
@@ -81,10 +82,9 @@ final class ReplicaWriter implements StreamManagementReplication {
     /** The log index of the move that has brought the session to this node, or 0. */
     private volatile long moveIndex;
 
-    /** Completes when the previous node can no longer commit a message that the client has given up, behind its later stanzas. */
-    private @Nullable CompletableFuture<Void> fence;
+    /** Completes when the standby has acknowledged the latest snapshot. It is null if none has been sent. */
+    private @Nullable CompletableFuture<?> snapshot;
 
-    private boolean isJournalLogged;
     private boolean isDirty;
     private boolean isStateDirty;
     private boolean hasDeferredPresence;
@@ -118,11 +118,11 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     /** A connector needs no journal, because it resends every stanza at its position. */
     private boolean startJournal() {
-        return stream.inbound().journal() == null
+        return !(stream.inbound().journal() instanceof ReplayJournal)
                 && replicator.supportsFailover()
                 && !(session.stream() instanceof DisconnectedPlaceholderStream)
                 && session.stream().leaseRequest() == null
-                && stream.inbound().startJournal();
+                && stream.inbound().startJournal(replicator.supportsReplay());
     }
 
     @Override
@@ -133,39 +133,52 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     @Override
-    public void replicateAdded(InboundJournal journal) {
-        isJournalLogged = false;
-        int givenUp = journal.passedOver();
-        if (givenUp != 0 && session.get(HandoverStates.COMMITS_IN_DOUBT)) {
-            fence = stream.inbound()
-                    .awaitEarlierCommits()
-                    .thenCompose(finished -> session.willResend()
-                            ? CompletableFuture.completedFuture(null)
-                            : ArchiveDeduplicationTable.rejectUpTo(replicator.tables(), session, givenUp))
-                    .toCompletableFuture();
-        }
+    public void replicateAdded(SessionJournal journal) {
         if (isWriting()) {
-            SessionReplica.writeReceived(replicator.nextRecord(session), journal);
+            SessionReplica.writeReceived(replicator.nextLateRecord(session), journal);
+        }
+    }
+
+    @Override
+    public void replicateOwed(ReplayJournal journal, int number) {
+        if (isWriting()) {
+            SessionReplica.writeOwed(replicator.nextRecord(session), journal, number);
         }
     }
 
     @Override
     public @Nullable CompletionStage<?> awaitJournal() {
-        CompletionStage<?> replicated =
-                isWriting() && stream.inbound().journal() != null ? replicator.awaitReplicated(session) : null;
-        if (fence == null || fence.isDone()) {
-            return replicated;
-        }
-        return replicated == null ? fence : CompletableFuture.allOf(fence, replicated.toCompletableFuture());
+        return isWriting() && stream.inbound().journal() != null ? replicator.awaitReplicated(session) : null;
     }
 
     @Override
-    public void logUnreplicatedJournal() {
-        InboundJournal journal = stream.inbound().journal();
-        if (journal != null && !isJournalLogged && isWriting() && replicator.isAheadOfStandby(session)) {
-            isJournalLogged = true;
-            replicator.loggedJournals().save(session, journal);
-        }
+    public boolean isJournalCurrent() {
+        return isWriting()
+                && stream.inbound().journal() instanceof ReplayJournal
+                && stream.inbound().isSettled()
+                && !awaitsSnapshot()
+                && !replicator.isAheadOfStandby(session);
+    }
+
+    /** Called when a snapshot has been written. */
+    void onSnapshot() {
+        CompletionStage<?> replicated = awaitJournal();
+        snapshot = replicated == null ? null : replicated.toCompletableFuture();
+    }
+
+    @Override
+    public boolean awaitsSnapshot() {
+        return snapshot != null && !snapshot.isDone();
+    }
+
+    @Override
+    public void whenPassedOn(Runnable task) {
+        replicator.whenPassedOn(session, task);
+    }
+
+    @Override
+    public void adoptRecipient(Binding recipient) {
+        replicator.adopt(recipient);
     }
 
     @Override
@@ -182,7 +195,8 @@ final class ReplicaWriter implements StreamManagementReplication {
         switchOff();
         reroute.run();
         if (hasReplica) {
-            replicator.deleteReplicaWhenSafe(session);
+            replicator.deleteReplicaWhenSafe(
+                    session, stream.inbound().journal() instanceof ReplayJournal journal && journal.hasOwed());
         }
     }
 
@@ -300,7 +314,7 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public long footprint() {
-        InboundJournal journal = stream.inbound().journal();
+        SessionJournal journal = stream.inbound().journal();
         return (duplicateFilter == null ? 0 : duplicateFilter.footprint())
                 + (journal == null ? 0 : journal.footprint());
     }

@@ -22,7 +22,9 @@ import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.Sessions;
@@ -241,15 +243,28 @@ final class SessionMigration implements RemoteResumption {
         // may also be that of an attempt which the client has abandoned.
         boolean lacksStanzas = acknowledged != null && acknowledged - replica.acknowledged() < 0;
         XmppStream stream = session.stream();
-        boolean isCountInDoubt =
-                ResumableStream.COUNT_IN_DOUBT.isSetIn(replica.state().attributes());
-        boolean staysDetached = acknowledged != null && (lacksStanzas || isCountInDoubt);
-        if (staysDetached) {
-            session.attachStream(new DisconnectedPlaceholderStream(session.loop()));
+        ResumableStream management = ResumableStream.of(session);
+        // A connector has no journal, because it resends everything. Any other client waits until this node has
+        // replayed its stanzas.
+        boolean waits = acknowledged != null && !lacksStanzas && replica.journal() != null;
+        if (waits || lacksStanzas) {
+            session.principal(); // It is computed once, and an anonymous user's depends on the stream's address.
+            session.attachStream(new DisconnectedPlaceholderStream(session.loop(), stream.isPasswordLogin()));
         }
-        replicator.loggedJournals().complete(session, replica);
+        if (waits) {
+            management.expectResumption(stream);
+        }
+        if (!isJournalComplete(session, replica)) {
+            LOG.info(
+                    "session={} ended: its previous node had continued without a standby, and then failed",
+                    session.address().bareJid());
+            session.closed();
+        }
         SessionReplicaConverter.restore(
-                session, replica, binding, staysDetached ? null : acknowledged, sessions.sessionContext());
+                session, replica, binding, lacksStanzas ? null : acknowledged, !waits, sessions.sessionContext());
+        if (waits && acknowledged != null) {
+            return management.resume(stream, acknowledged);
+        }
         if (session.isSuperseded()) {
             session.lifecycle().dropConnection();
             // This node was fenced while the session was moving here. Keep the session, and let the client retry.
@@ -260,12 +275,17 @@ final class SessionMigration implements RemoteResumption {
             return CompletableFuture.completedFuture(new ResumeResult.Failed(
                     StanzaError.Condition.ITEM_NOT_FOUND, session.management().handled()));
         }
-        if (acknowledged != null && isCountInDoubt) {
-            return ResumableStream.of(session).resume(stream, acknowledged);
-        }
         sessions.context().meters().resumed();
         return CompletableFuture.completedFuture(
                 new ResumeResult.Resumed(session, session.management().handled()));
+    }
+
+    /** The log rejects the previous node's commits since the move, so its last message there is final. */
+    private boolean isJournalComplete(ClientSession session, SessionReplica replica) {
+        return !(replica.journal() instanceof ReplayJournal journal)
+                || journal.reconcileWithLog(
+                        replica.handled(),
+                        ArchiveDeduplicationTable.lastNumberOf(cluster.tables(), session.address(), session.id()));
     }
 
     private ResumeResult failed(ClientSession session, @Nullable Throwable failure) {

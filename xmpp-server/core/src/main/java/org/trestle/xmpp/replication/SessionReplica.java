@@ -23,6 +23,8 @@ import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
+import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.FailoverRouting;
@@ -53,6 +55,10 @@ final class SessionReplica {
 
     /** The record of an entry of the {@link InboundJournal}. */
     private static final int RECEIVED = 23;
+
+    // The records of an entry of the ReplayJournal, and of its becoming owed.
+    private static final int ACCEPTED = 25;
+    private static final int OWED = 26;
 
     /** The record of one changed attribute. */
     private static final int ATTRIBUTE = 30;
@@ -101,7 +107,7 @@ final class SessionReplica {
 
     private long presentBytes;
     private DuplicateFilter duplicateFilter;
-    private @Nullable InboundJournal journal;
+    private @Nullable SessionJournal journal;
     private final Set<PresenceSender> present = new LinkedHashSet<>(0);
 
     /** The latest presence of each sender that waits for an inactive client. It follows the unacknowledged stanzas. */
@@ -201,8 +207,12 @@ final class SessionReplica {
         writeStanza(out, origin, UnacknowledgedQueue.SentStanza.fromLog(presence, true));
     }
 
-    static void writeReceived(ByteBuf out, InboundJournal journal) {
-        journal.writeAdded(out.writeByte(RECEIVED));
+    static void writeReceived(ByteBuf out, SessionJournal journal) {
+        journal.writeAdded(out.writeByte(journal instanceof ReplayJournal ? ACCEPTED : RECEIVED));
+    }
+
+    static void writeOwed(ByteBuf out, ReplayJournal journal, int number) {
+        journal.writeOwed(out.writeByte(OWED), number);
     }
 
     static void writeDeferredSent(ByteBuf out) {
@@ -259,12 +269,19 @@ final class SessionReplica {
                     journal.acknowledge(handled);
                 }
             }
-            case RECEIVED -> (journal == null ? new InboundJournal(0) : journal).applyAdded(in);
+            case RECEIVED -> (journal instanceof InboundJournal known ? known : new InboundJournal(0)).applyAdded(in);
+            case ACCEPTED -> replayJournal().applyAdded(in);
+            case OWED -> replayJournal().applyOwed(in);
             case REMOVED -> remove(BitSet.valueOf(bytes(in)));
             case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             default -> throw new IllegalArgumentException("unknown replication record type " + kind);
         }
+    }
+
+    /** Returns a throwaway journal if the snapshot that introduces the real one is missing. */
+    private ReplayJournal replayJournal() {
+        return journal instanceof ReplayJournal known ? known : new ReplayJournal(0);
     }
 
     private void replaceState(byte[] encoded) {
@@ -467,16 +484,22 @@ final class SessionReplica {
     // The following methods encode and decode a full snapshot of the replica.
 
     void writeSnapshot(ByteBuf out) {
-        write(out.writeByte(journal == null ? ReplicaStore.SNAPSHOT : ReplicaStore.JOURNALED_SNAPSHOT));
+        int withJournal =
+                journal instanceof ReplayJournal ? ReplicaStore.REPLAY_SNAPSHOT : ReplicaStore.JOURNALED_SNAPSHOT;
+        write(out.writeByte(journal == null ? ReplicaStore.SNAPSHOT : withJournal));
         if (journal != null) {
             journal.write(out);
         }
     }
 
     static SessionReplica readSnapshot(ByteBuf in) {
-        boolean hasJournal = in.readByte() == ReplicaStore.JOURNALED_SNAPSHOT;
+        int kind = in.readByte();
         SessionReplica replica = read(in);
-        replica.journal = hasJournal ? InboundJournal.read(in) : null;
+        replica.journal = switch (kind) {
+            case ReplicaStore.JOURNALED_SNAPSHOT -> InboundJournal.read(in);
+            case ReplicaStore.REPLAY_SNAPSHOT -> ReplayJournal.read(in);
+            default -> null;
+        };
         return replica;
     }
 
@@ -518,11 +541,14 @@ final class SessionReplica {
 
     /**
      * Encodes the replica for the node that takes the session over, followed by the sequence number of the client's
-     * last committed room message, and by the journal. Earlier releases ignore what they do not know.
+     * last committed room message, and by the journal. A journal of stanzas follows an empty one of fingerprints.
      */
     void writeForHandover(ByteBuf out) {
         write(out);
         out.writeInt(committed);
+        if (journal instanceof ReplayJournal) {
+            new InboundJournal(0).write(out);
+        }
         if (journal != null) {
             journal.write(out);
         }
@@ -533,6 +559,7 @@ final class SessionReplica {
         SessionReplica replica = read(in);
         replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
         replica.journal = in.isReadable() ? InboundJournal.read(in) : null;
+        replica.journal = in.isReadable() ? ReplayJournal.read(in) : replica.journal;
         return replica;
     }
 
@@ -602,8 +629,9 @@ final class SessionReplica {
         }
     }
 
-    /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
+    /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5), and those that are owed. */
     void rerouteUnacknowledged(FailoverRouting router, String session, Instant now) {
+        replayJournal().forEachOwedAfter(handled, (routed, number) -> router.routeOwed(routed, session, number));
         for (UnacknowledgedQueue.SentStanza sent : unacknowledged()) {
             router.rerouteUnacknowledged(
                     sent.stanza(), sent.copy(), sent.isFromLog() ? now : sent.at(), sent.position(), session);
@@ -646,11 +674,11 @@ final class SessionReplica {
     }
 
     @Nullable
-    InboundJournal journal() {
+    SessionJournal journal() {
         return journal;
     }
 
-    void journal(@Nullable InboundJournal ofSession) {
+    void journal(@Nullable SessionJournal ofSession) {
         journal = ofSession;
     }
 

@@ -51,8 +51,8 @@ final class SessionReplicaConverter {
 
     /**
      * Returns a snapshot from which another node can continue the session. The snapshot's handled count (XEP-0198)
-     * includes only those of the client's stanzas that the recipients' nodes have acknowledged. The client therefore
-     * resends the others when it resumes, so that its later stanzas cannot overtake them.
+     * includes only those of the client's stanzas that the recipients' nodes have acknowledged. The others are replayed
+     * or resent, so that later stanzas cannot overtake them.
      */
     static SessionReplica capture(ClientSession session, FailoverRouting router) {
         ResumableStream stream = ResumableStream.of(session);
@@ -69,12 +69,14 @@ final class SessionReplicaConverter {
      *
      * @param binding the session's directory entry after the move
      * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
+     * @param attaches whether the session continues on that client's stream at once
      */
     static void restore(
             ClientSession session,
             SessionReplica replica,
             Binding binding,
             @Nullable Integer acknowledged,
+            boolean attaches,
             SessionContext context) {
         SessionState state = replica.state();
         Set<String> entries = new HashSet<>(state.attributes());
@@ -109,7 +111,7 @@ final class SessionReplicaConverter {
                         stream.unacknowledged().all().stream()
                                 .map(each -> each.stanza())
                                 .toList());
-        stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), clientCount != null);
+        stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), attaches && clientCount != null);
 
         context.broadcasts().continueAfterMove(session);
         context.rules().migrated(session);
@@ -121,6 +123,9 @@ final class SessionReplicaConverter {
         }
         session.lifecycle().establish();
         session.login().renew();
+        if (!session.isClosed() && !isSuspended(session)) {
+            stream.inbound().replay(session::replay);
+        }
     }
 
     private static boolean isSuspended(ClientSession session) {

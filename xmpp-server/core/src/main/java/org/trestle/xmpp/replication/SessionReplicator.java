@@ -15,11 +15,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterUnavailableException;
@@ -28,7 +30,6 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
-import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.NodeReplicationStatus;
@@ -73,7 +74,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final ReplicaFetchBatcher batches;
     private final SharedBarrier barrier;
     private final PredecessorNumbers predecessors;
-    private final LoggedJournal loggedJournals;
     private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
     private final AtomicBoolean resyncScheduled = new AtomicBoolean();
     private final List<ListenerRegistration> subscriptions;
@@ -91,6 +91,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private volatile boolean draining;
     private volatile boolean hasPeers;
     private volatile boolean failoverPossible;
+    private volatile Consumer<Binding> adopter = session -> {};
 
     /**
      * Creates the replicator, and registers its handlers for requests from other nodes.
@@ -115,7 +116,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.barrier = new SharedBarrier(this::awaitPeers);
         this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers().cache());
         this.predecessors = new PredecessorNumbers(cluster, endpoints);
-        this.loggedJournals = new LoggedJournal(cluster);
         store.scheduleCleanup();
         subscriptions = List.of(
                 cluster.standbys().onStandbyChange(this::onStandbyChanged),
@@ -171,7 +171,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     // The following methods handle a change of the standby node and send it snapshots of all sessions.
 
     private void onStandbyChanged(@Nullable Standby next) {
-        loggedJournals.onStandbyChanged();
         synchronized (standbyChange) {
             Standby previous = standby;
             NodeId replaced = previous == null ? null : previous.node();
@@ -445,6 +444,11 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return failoverPossible || hasPeers;
     }
 
+    @Override
+    public boolean supportsReplay() {
+        return cluster.level() >= Cluster.LEVEL_REPLAYED_JOURNAL;
+    }
+
     /**
      * Returns the buffer for the session's next replication record. Call it only while there is a standby, on the
      * session's event loop.
@@ -485,6 +489,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         session.outbox()
                 .deferred()
                 .forEach(each -> ReplicaWriter.of(session).presenceDeferred(each, StanzaOrigin.none()));
+        ReplicaWriter.of(session).onSnapshot();
     }
 
     /** Like {@link #whenReplicated}, with one stage for all records of a frame. */
@@ -512,9 +517,36 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     /**
      * Deletes the session's replica when what this node has submitted and sent so far is committed and acknowledged. If the
      * commit fails, the replica stays until this node is declared lost, or until the standby's next cleanup.
+     *
+     * @param hasOwed whether the replica must also stay until components have confirmed the session's stanzas
      */
-    void deleteReplicaWhenSafe(ClientSession session) {
-        cluster.tables().barrier().thenRun(() -> barrier.await(() -> session.onLoop(() -> deleteReplica(session))));
+    void deleteReplicaWhenSafe(ClientSession session, boolean hasOwed) {
+        Runnable delete = () -> deleteReplica(session);
+        cluster.tables()
+                .barrier()
+                .thenRun(() -> barrier.await(() -> session.onLoop(
+                        hasOwed ? () -> whenForwarded(session, session.sequenceNumber(), delete) : delete)));
+    }
+
+    /** See {@link StreamManagementReplication#whenPassedOn}. */
+    void whenPassedOn(ClientSession session, Runnable task) {
+        barrier.await(() -> session.onLoop(() -> {
+            CompletionStage<?> buffered = router.awaitBuffered(session.id());
+            if (buffered == null) {
+                task.run();
+            } else {
+                buffered.thenRun(() -> whenPassedOn(session, task));
+            }
+        }));
+    }
+
+    /** Sets the task that moves a waiting session to this node. It is called on an event loop. */
+    void setAdopter(Consumer<Binding> task) {
+        adopter = task;
+    }
+
+    void adopt(Binding session) {
+        adopter.accept(session);
     }
 
     @Override
@@ -541,7 +573,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     /**
      * Also waits for the endpoint's stanzas that are buffered for a recipient's failover. They exist only on this node, so
-     * their sender must resend them if it continues on another node. Otherwise its later stanzas would overtake them.
+     * they must be replayed or resent if their sender continues on another node. Otherwise its later stanzas would overtake them.
      */
     private void whenForwarded(Endpoint endpoint, int upToNumber, Runnable task) {
         CompletionStage<?> forwarded =
@@ -562,16 +594,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return store;
     }
 
-    LoggedJournal loggedJournals() {
-        return loggedJournals;
-    }
-
     PredecessorNumbers predecessors() {
         return predecessors;
-    }
-
-    Tables tables() {
-        return cluster.tables();
     }
 
     FailoverRouting router() {

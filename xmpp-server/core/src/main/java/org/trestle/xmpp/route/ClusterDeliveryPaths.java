@@ -114,10 +114,10 @@ final class ClusterDeliveryPaths implements DeliveryPaths {
     private StanzaPath pathToAccounts(Stanza stanza, Jid to, Jid from, Priority sender) {
         if (stanza instanceof Message message) {
             MessageArchiver archiver = hooks.archiver();
-            return (archiver != null && archiver.isArchivedByRecipient(message, from, sender))
-                            || isForOfflineStorage(message, to)
-                    ? StanzaPath.STORED
-                    : StanzaPath.DIRECT;
+            if (archiver != null && archiver.isArchivedByRecipient(message, from, sender)) {
+                return StanzaPath.ARCHIVED;
+            }
+            return isForOfflineStorage(message, to) ? StanzaPath.STORED : StanzaPath.DIRECT;
         }
         if (!(stanza instanceof Iq iq) || to instanceof FullJid) {
             return StanzaPath.DIRECT;

@@ -45,7 +45,6 @@ import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.route.component.ComponentRouter;
-import org.trestle.xmpp.route.delivery.AbandonedStanzas;
 import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.FailoverRouter;
@@ -91,7 +90,6 @@ public final class Router implements StanzaRouter {
     private final OriginatorRestrictions restrictions;
     private final CarbonRouting carbons;
 
-    private final AbandonedStanzas abandoned;
     private final ReturnedStanzaHandler returnedStanzas;
     private final FailoverRouter failover;
     private final CommittedMessageDispatcher logDispatcher;
@@ -188,7 +186,6 @@ public final class Router implements StanzaRouter {
                 .handover()
                 .setRouting(new HandoverRouting(
                         hooks, delivery, components, presenceTracker.ends(), dependencies.endpoints(), this));
-        abandoned = failoverBuffer.abandoned();
         returnedStanzas = new ReturnedStanzaHandler(
                 directory,
                 domains,
@@ -196,7 +193,6 @@ public final class Router implements StanzaRouter {
                 undelivered,
                 bounces,
                 refusedStanzas,
-                abandoned,
                 meters,
                 this::dispatch,
                 components::isOwn);
@@ -209,7 +205,8 @@ public final class Router implements StanzaRouter {
                 this::dispatch,
                 meters,
                 hooks::lastRoomMessageOf,
-                components::awaitForwarded);
+                components::awaitForwarded,
+                components::forEachWaiting);
         logDispatcher = new CommittedMessageDispatcher(
                 dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
         hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));
@@ -276,7 +273,6 @@ public final class Router implements StanzaRouter {
                             returned.frame(),
                             Duration.between(
                                     returned.at(), dependencies.timers().now()),
-                            abandoned.wasDelayedByOwnLoss(returned),
                             stanza -> fence.discards(stanza, returned.at()));
         } else {
             returnedStanzas.returned(returned);
@@ -449,11 +445,6 @@ public final class Router implements StanzaRouter {
     @Override
     public void routeRefusal(Stanza error, String sequenceId, int sequenceNumber) {
         bounces.send(error, sequenceId, sequenceNumber);
-    }
-
-    @Override
-    public boolean hasSenderLeft(Stanza stanza, String session) {
-        return abandoned.hasSenderLeft(stanza, session);
     }
 
     @Override

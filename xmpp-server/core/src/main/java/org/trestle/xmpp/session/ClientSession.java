@@ -10,6 +10,7 @@ import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -24,6 +25,7 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
@@ -40,6 +42,9 @@ import org.trestle.xmpp.stream.XmppStream;
  */
 public final class ClientSession extends Endpoint implements UserSession {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
+
+    /** A larger message may need several commits, so only the standby can accept it. */
+    private static final int MAX_UNJOURNALED_BYTES = 64 << 10;
 
     private static final SessionAttribute<Boolean> HAS_REPLACED = SessionAttribute.flag("has-replaced");
 
@@ -58,7 +63,7 @@ public final class ClientSession extends Endpoint implements UserSession {
     private @Nullable PacedOutput pacedOutput;
 
     /** Null until the session has sent a message through the log. */
-    private @Nullable SkippedMessages skippedMessages;
+    private @Nullable CommitChain chain;
 
     private int pings;
     private boolean discardsWaitingStanzas;
@@ -161,10 +166,21 @@ public final class ClientSession extends Endpoint implements UserSession {
             return;
         }
         Stanza addressed = stanza.to() == null && !(stanza instanceof Presence) ? stanza.withTo(jid.bareJid()) : stanza;
+        manager.identify(from == null ? addressed : addressed.withFrom(null));
+        start(addressed);
+    }
+
+    /** Handles a stanza of the journal, which the session's previous node may not have settled. */
+    public void replay(Stanza stanza) {
+        if (!isClosed() && !login.isRevoked()) {
+            start(stanza);
+        }
+    }
+
+    private void start(Stanza addressed) {
         if (serviceRequests != null) {
             serviceRequests.sentByService(addressed, context().nanos());
         }
-        manager.identify(from == null ? addressed : addressed.withFrom(null));
         order.receive(addressed, this);
     }
 
@@ -174,11 +190,20 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     @Override
-    public void beforeHandling(StanzaPath path) {
-        if (path.usesLog()) {
-            manager.replication().logUnreplicatedJournal();
-        }
+    public boolean mayPrecedeJournal(Stanza message) {
+        return message.payload().length <= MAX_UNJOURNALED_BYTES
+                && manager.replication().isJournalCurrent();
+    }
 
+    @Override
+    public void onCommitSkipped() {
+        if (isResumable()) {
+            chain().onSkipped();
+        }
+    }
+
+    @Override
+    public void beforeHandling(StanzaPath path) {
         // A room message reaches its recipients only through the log.
         if (path != StanzaPath.ROOM_MESSAGE) {
             manager.inbound().usedOtherLoops();
@@ -209,7 +234,7 @@ public final class ClientSession extends Endpoint implements UserSession {
                 && !(isClosed() && (login.hasAccountEnded() || login.isRevoked()));
     }
 
-    /** Returns whether the stanza being handled is resent, and an error for it has been sent to the client already. */
+    /** Returns whether the stanza being handled is replayed or resent, and an error for it has been sent to the client already. */
     private boolean wasRefused() {
         return manager.inbound().hasMigrated()
                 && manager.replication().hasReceived(StanzaOrigin.refusalOf(id()), sequenceNumber());
@@ -222,6 +247,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     public void answered(@Nullable Stanza reply) {
+        manager.identify(null);
         manager.inbound().increment();
         super.answered(reply);
     }
@@ -367,9 +393,16 @@ public final class ClientSession extends Endpoint implements UserSession {
         return lifecycle.isSuperseded();
     }
 
-    /** A change that has waited for its turn would otherwise follow the cleanup of a deleted account. */
     @Override
     public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        boolean isChained = isResumable()
+                && loop().inEventLoop()
+                && ((chain != null && !chain.isEmpty()) || Precondition.NumberReached.after(change) != null);
+        return isChained ? chain().commit(tables, change) : commitNow(tables, change);
+    }
+
+    /** A change that has waited for its turn would otherwise follow the cleanup of a deleted account. */
+    private CompletionStage<Tables.Outcome> commitNow(Tables tables, Change change) {
         return login.hasAccountEnded()
                 ? CompletableFuture.failedFuture(
                         new ClusterUnavailableException("the account has been deleted; nothing was written"))
@@ -377,22 +410,53 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     @Override
-    public void onMessageCommitted(char channel, int number, Tables.Outcome outcome) {
-        if (outcome.applied() && isResumable()) {
-            skippedMessages().onCommitted(channel, number);
-        }
+    protected CompletionStage<Tables.Outcome> submitFenced(Tables tables, Change change) {
+        return isResumable() && context().replication().supportsReplay()
+                ? tables.commitForSession(context().self().get(), jid.bareJid().toString(), id(), change)
+                : super.submitFenced(tables, change);
     }
 
     @Override
-    public void leaveToResend(char channel, int number, Runnable onSkipped) {
-        skippedMessages().leaveToClient(channel, number, onSkipped);
+    protected void onCommitFailed() {
+        lifecycle.onCommitFailed();
     }
 
-    private SkippedMessages skippedMessages() {
-        if (skippedMessages == null) {
-            skippedMessages = new SkippedMessages();
+    private CommitChain chain() {
+        if (chain == null) {
+            chain = new CommitChain(new ChainHost(), context().timers());
         }
-        return skippedMessages;
+        return chain;
+    }
+
+    private final class ChainHost implements CommitChain.Host {
+        @Override
+        public void execute(Runnable task) {
+            runLater(task);
+        }
+
+        @Override
+        public CompletionStage<Tables.Outcome> submit(Tables tables, Change change) {
+            return commitNow(tables, change);
+        }
+
+        @Override
+        public boolean mayPipeline() {
+            return context().replication().supportsReplay();
+        }
+
+        @Override
+        public boolean mayRetry() {
+            return !isSuperseded() && !login.hasAccountEnded();
+        }
+
+        /** An error may be queued behind stanzas from the log. A superseded session's commits fail, and need not wait. */
+        @Override
+        public void afterErrorsReplicated(Runnable task) {
+            RecipientDeliverySequencer deliveries = congestion().queued();
+            deliveries.deliver(
+                    deliveries.position(),
+                    isSuperseded() ? task : () -> manager.replication().whenReplicated(task));
+        }
     }
 
     @Override
@@ -486,7 +550,9 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     protected boolean isKeepingUp() {
-        return isDetached() || (super.isKeepingUp() && !manager.isQueueFull());
+        return isDetached()
+                ? !(manager.isResuming() && manager.isQueueFull())
+                : super.isKeepingUp() && !manager.isQueueFull();
     }
 
     @Override

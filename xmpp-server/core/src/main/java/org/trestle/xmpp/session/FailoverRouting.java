@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Presence;
@@ -37,6 +38,15 @@ public interface FailoverRouting {
     /** Like {@link #awaitForwarded}, for the stanzas that are buffered for sessions only. */
     @Nullable
     CompletionStage<?> awaitBuffered(String sequenceId);
+
+    /** Returns the sessions that wait on a standby, and for which a stanza of this sender is buffered. Runs on its event loop. */
+    List<Binding> waitingRecipientsOf(ClientSession sender);
+
+    /** Passes on a sender's messages and IQs that no component has confirmed yet, with their numbers. Runs on its event loop. */
+    void forEachWaitingForComponent(String sequenceId, ObjIntConsumer<Stanza> consumer);
+
+    /** Routes a stanza again that an ended session was told is handled, and that may not have reached its component. */
+    void routeOwed(Stanza routed, String session, int number);
 
     /** Returns the sessions for whose failover this node buffers stanzas. Thread-safe. */
     List<Binding> bufferedRecipients();

@@ -238,6 +238,13 @@ public final class SessionLifecycle {
         session.onLoop(session.management().replication()::suspend);
     }
 
+    /** Called when a commit has failed. If the session has left, that failure must cause neither a retry nor an error. Thread-safe. */
+    void onCommitFailed() {
+        if (sessions.hasLeft(session)) {
+            step(Event.SUSPEND);
+        }
+    }
+
     /**
      * Returns whether this node has stopped serving the session, because the session was suspended or has moved. Such a
      * session can continue only through a failover, as if this node had crashed. Thread-safe.

@@ -30,12 +30,12 @@ public interface SessionReplication {
     /** Runs a task once the standby has acknowledged all records written so far, or this node continues without it. */
     void whenReplicated(Runnable task);
 
-    /** Completes when the standby can recognize the client's stanzas so far. Returns null if there is nothing to wait for. */
+    /** Completes when the standby has the journal entries so far. Returns null if there is nothing to wait for. */
     @Nullable
     CompletionStage<?> awaitJournal();
 
-    /** Called before a stanza goes into the log. Commits the journal first if the standby may lack some of its entries. */
-    void logUnreplicatedJournal();
+    /** Returns whether the standby has confirmed the session, and everything that precedes the stanza being received. */
+    boolean isJournalCurrent();
 
     /** Replicates that the client has received available or unavailable presence from a sender. */
     void presenceReceived(boolean available, Jid sender, String senderSession);

@@ -167,6 +167,12 @@ public final class Sessions implements AutoCloseable {
         return now != null && now.session().equals(session.id());
     }
 
+    /** Returns whether the directory shows that a session continues on another node, or waits to. Thread-safe. */
+    boolean hasLeft(ClientSession session) {
+        return Binding.hasLeft(
+                cluster.directory().bindings(session.address().bareJid().toString()), session.id(), cluster.self());
+    }
+
     /** Removes a session's directory entry, retrying until that succeeds. */
     public void unbind(FullJid jid, String session) {
         String account = jid.bareJid().toString();

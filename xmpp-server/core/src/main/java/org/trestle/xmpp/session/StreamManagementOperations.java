@@ -17,8 +17,15 @@ public interface StreamManagementOperations extends StreamManagementCallbacks {
 
     SessionReplication replication();
 
-    /** Gives the stanza that is being received its sequence number, and tells the standby which stanza has that number. */
-    void identify(Stanza stanza);
+    /**
+     * Gives the stanza that is being received its sequence number, and adds it to the journal.
+     *
+     * @param stanza null if the stream has answered the stanza by itself
+     */
+    void identify(@Nullable Stanza stanza);
+
+    /** Returns whether the session is detached only until its client's resumption is answered. */
+    boolean isResuming();
 
     /** Returns whether the session can outlive its connection. Thread-safe. */
     boolean isResumable();

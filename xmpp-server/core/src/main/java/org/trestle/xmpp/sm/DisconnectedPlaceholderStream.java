@@ -10,9 +10,13 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
-/** The placeholder stream of a session that has migrated to this node without its client. */
-public record DisconnectedPlaceholderStream(EventLoop loop) implements XmppStream {
+/** The placeholder stream of a session that has migrated to this node without its client, or whose resumption is not answered yet. */
+public record DisconnectedPlaceholderStream(EventLoop loop, boolean isPasswordLogin) implements XmppStream {
     private static final InetSocketAddress NO_PEER = InetSocketAddress.createUnresolved("away", 0);
+
+    public DisconnectedPlaceholderStream(EventLoop loop) {
+        this(loop, false);
+    }
 
     @Override
     public InetSocketAddress peer() {

@@ -6,12 +6,15 @@ import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.PendingCommits;
 import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
+import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.session.HandledStanzaCounter;
 
 /**
@@ -21,7 +24,7 @@ import org.trestle.xmpp.session.HandledStanzaCounter;
  * than one that the client has already received. It must also not include stanzas that their recipients' nodes have not
  * received, because those are lost with this node. A count therefore advances in two steps: it is replicated once the
  * recipients' nodes have acknowledged the stanzas, and reported to the client once the standby has acknowledged it.
- * Recipients filter resent stanzas by sequence number.
+ * Recipients filter replayed and resent stanzas by sequence number. Only a {@link PendingResumption} reports a count earlier.
  *
  * <p>Counts are unsigned 32-bit integers that wrap around. Confined to the session's event loop.
  */
@@ -70,6 +73,8 @@ public final class InboundAckTracker implements HandledStanzaCounter {
          * the standby node.
          */
         void deliveredCountChanged();
+
+        default void journalShrank() {}
     }
 
     /**
@@ -91,9 +96,12 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      */
     private int delivered;
     /**
-     * The highest handled count that the standby node has acknowledged. Only this count may be reported to the client.
+     * The highest handled count that the standby node has acknowledged.
      */
     private int safe;
+
+    /** The highest count that the client may be sent. It exceeds {@link #safe} after a resumption that has not waited for it. */
+    private int reportable;
 
     private boolean barrierInProgress;
 
@@ -109,7 +117,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     private boolean migrated;
 
     /** Null while a stanza's position in the stream is its sequence number. */
-    private @Nullable InboundJournal journal;
+    private @Nullable SessionJournal journal;
 
     /** The number of the first copy of the stanza that is being received, or 0 if the journal has none. */
     private int originalNumber;
@@ -143,29 +151,55 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return isResending || originalNumber != 0;
     }
 
-    public @Nullable InboundJournal journal() {
+    public @Nullable SessionJournal journal() {
         return journal;
     }
 
-    /** Starts the journal, unless the client may resend stanzas that it would lack. Returns whether it has done so. */
-    public boolean startJournal() {
-        if (journal != null || !isSettled()) {
-            return false;
+    /**
+     * Starts a journal, or replaces one of fingerprints, unless the client may resend stanzas that it would lack. Returns whether
+     * it has done so.
+     */
+    public boolean startJournal(boolean mayReplay) {
+        SessionJournal next = null;
+        if (journal == null && isSettled()) {
+            next = mayReplay ? new ReplayJournal(uncounted) : new InboundJournal(uncounted);
+        } else if (journal instanceof InboundJournal fingerprints && mayReplay && isSettled()) {
+            next = fingerprints.successor(host.nanos());
         }
-        journal = new InboundJournal(uncounted);
-        return true;
+        journal = next == null ? journal : next;
+        return next != null;
     }
 
-    /** Determines the sequence number of the stanza that is being received. */
-    void identify(Stanza stanza) {
-        if (journal != null) {
-            originalNumber = journal.add(stanza, received + 1 - uncounted, host.nanos());
+    /** Determines the sequence number of the stanza that is being received. Returns whether the journal has a new entry. */
+    boolean identify(@Nullable Stanza stanza) {
+        if (journal instanceof ReplayJournal stanzas) {
+            stanzas.add(stanza, received + 1 - uncounted);
+            return true;
+        }
+        if (journal instanceof InboundJournal fingerprints && stanza != null) {
+            originalNumber = fingerprints.add(stanza, received + 1 - uncounted, host.nanos());
+            return true;
+        }
+        return false;
+    }
+
+    /** Receives the stanzas of a restored journal again, with their original numbers. */
+    public void replay(Consumer<Stanza> handler) {
+        if (journal instanceof ReplayJournal stanzas) {
+            for (ReplayJournal.Entry entry : stanzas.entries()) {
+                Stanza stanza = entry.stanza();
+                originalNumber = entry.number();
+                if (stanza != null) {
+                    handler.accept(stanza);
+                }
+                incrementOnOwnLoop();
+            }
         }
     }
 
     void onResumed() {
-        if (journal != null) {
-            journal.onResumed(host.nanos());
+        if (journal instanceof InboundJournal fingerprints) {
+            fingerprints.onResumed(host.nanos());
         }
     }
 
@@ -208,7 +242,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return delivered;
     }
 
-    /** Returns the highest count that the client may be sent, because the standby has it. */
+    /** Returns the highest count that the standby has. */
     public int safe() {
         return safe;
     }
@@ -219,6 +253,21 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      */
     public boolean isSettled() {
         return safe == received - uncounted;
+    }
+
+    /** Returns whether the client may be told that all its stanzas are handled. */
+    boolean mayReportAll() {
+        return reportable == received - uncounted;
+    }
+
+    /** Records that the stanzas up to this count will be settled, whatever happens to the session or to this node. */
+    void mayReport(int count) {
+        reportable = notBelowReported(count);
+    }
+
+    /** Returns a count, or the higher one that the client may have got. */
+    int notBelowReported(int count) {
+        return count - reportable > 0 ? count : reportable;
     }
 
     /**
@@ -257,17 +306,13 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return finished;
     }
 
-    public boolean hasPendingCommits() {
-        return !pendingCommits.isEmpty();
-    }
-
-    /** Returns whether no request of the client awaits its answer. */
+    /** Returns whether no request of the client awaits its answer, and the journal holds no stanza. */
     boolean isIdle() {
-        return requests.isEmpty();
+        return requests.isEmpty() && (!(journal instanceof ReplayJournal) || isSettled());
     }
 
     private void answer() {
-        for (Request first = requests.peek(); first != null && safe - first.count >= 0; first = requests.peek()) {
+        for (Request first = requests.peek(); first != null && reportable - first.count >= 0; first = requests.peek()) {
             requests.remove();
             first.answer.accept(first.count);
         }
@@ -282,7 +327,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         Request last = requests.peekLast();
         if (last != null && host.nanos() - waitingSince > PARTIAL_ACK_DELAY.toNanos()) {
             waitingSince = host.nanos();
-            last.answer.accept(safe);
+            last.answer.accept(reportable);
         }
     }
 
@@ -338,8 +383,10 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         // Counts wrap around, so they are compared by subtraction.
         if (newSafe - safe > 0) {
             safe = newSafe;
+            mayReport(safe);
             if (journal != null) {
                 journal.acknowledge(safe);
+                host.journalShrank();
             }
         }
         if (newDelivered - delivered > 0) {
@@ -356,7 +403,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      * @param lastCommitted the sequence number of the last room message in the log, or 0 if there is none
      * @param replicated the session's journal, or null if it has none
      */
-    public void restore(int before, int count, int lastCommitted, @Nullable InboundJournal replicated) {
+    public void restore(int before, int count, int lastCommitted, @Nullable SessionJournal replicated) {
         journal = replicated;
         isResending = replicated == null;
         if (replicated != null) {
@@ -368,6 +415,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         received = before + count;
         delivered = count;
         safe = count;
+        reportable = count;
     }
 
     @Override

@@ -5,9 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.time.Timers;
+import org.trestle.base.budget.Priority;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -16,11 +17,12 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.endpoint.duplicate.SequencePosition;
+import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.SessionAttribute;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.StreamManagementOperations;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
@@ -34,12 +36,6 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  * loop.
  */
 public final class ResumableStream implements StreamManagementOperations, InboundAckTracker.Host {
-    /**
-     * Set while the replica from before a handover may have a higher count than this node reports. If the client got the lower
-     * count and did not resend, a failover to that replica would acknowledge its new stanzas in place of the old ones.
-     */
-    public static final SessionAttribute<Boolean> COUNT_IN_DOUBT = SessionAttribute.flag("count-in-doubt");
-
     private enum Mode {
         /** The client has not enabled stream management. */
         DISABLED,
@@ -62,7 +58,15 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private volatile Duration timeout = Duration.ZERO;
 
     private boolean resending;
-    private boolean awaitsJournalSpace;
+
+    /** Completes when reading may continue. It is null unless the journal is full. */
+    private @Nullable CompletableFuture<Void> journalSpace;
+
+    /** The stream of the latest resumption that has not been answered. */
+    private @Nullable XmppStream resuming;
+
+    /** Whether the session is detached only for a resumption, so that its client need not be woken. */
+    private boolean isDetachedToResume;
 
     /**
      * The stanzas that the stream has queued before the result of the binding, which can be the whole queue of a replaced session. No
@@ -127,7 +131,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public int handled() {
-        return isEnabled() ? inbound.handled() : 0;
+        return isEnabled() ? inbound.notBelowReported(inbound.handled()) : 0;
     }
 
     /** A stanza that is still buffered on a stopping node may be lost with it, so its client must resend it. */
@@ -136,7 +140,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         boolean mayLoseStanza = isResumable()
                 && !session.isNodeAcceptingSessions()
                 && shared.failover().awaitForwarded(session.sequenceId(), inbound.sequenceNumber()) != null;
-        return mayLoseStanza ? inbound.delivered() : handled();
+        return mayLoseStanza ? inbound.notBelowReported(inbound.delivered()) : handled();
     }
 
     @Override
@@ -146,20 +150,39 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     @Override
-    public void identify(Stanza stanza) {
-        onClientReacted();
+    public void identify(@Nullable Stanza stanza) {
+        if (stanza != null) {
+            onClientReacted();
+        }
         replication.startJournalIfPossible();
-        InboundJournal journal = inbound.journal();
-        if (journal == null) {
-            return;
+        SessionJournal journal = inbound.journal();
+        if (journal != null && inbound.identify(stanza)) {
+            replication.replicateAdded(journal);
+            if (journalSpace == null && isJournalFull()) {
+                journalSpace = new CompletableFuture<>();
+                session.stateChanged();
+                session.pauseReadingUntil(journalSpace);
+            }
         }
-        inbound.identify(stanza);
-        replication.replicateAdded(journal);
-        if (journal.isFull() && !awaitsJournalSpace) {
-            awaitsJournalSpace = true;
-            session.pauseReadingUntil(inbound.awaitSettled(context.timers())
-                    .thenRunAsync(() -> awaitsJournalSpace = false, session::runLater));
+    }
+
+    private boolean isJournalFull() {
+        SessionJournal journal = inbound.journal();
+        return journal != null && journal.isFull(session.priority() == Priority.RESERVED);
+    }
+
+    @Override
+    public void journalShrank() {
+        CompletableFuture<Void> awaited = journalSpace;
+        if (awaited != null && !isJournalFull()) {
+            journalSpace = null;
+            session.runLater(() -> awaited.complete(null));
         }
+    }
+
+    @Override
+    public boolean isResuming() {
+        return isDetachedToResume;
     }
 
     @Override
@@ -199,6 +222,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             } else if (session.hasCsiQueue()) {
                 shared.wakeup().sentWhileInactive(session, stanza);
             }
+            return true;
+        }
+        if (isDetachedToResume) {
             return true;
         }
         PushHibernatedSessionState sleeping = sleep;
@@ -400,6 +426,10 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     public Duration onDetached() {
         replication.discardWithheld();
         ackRequests.cancel();
+        isDetachedToResume = resuming != null;
+        if (isDetachedToResume) {
+            return timeout;
+        }
         Duration resumable = startSleepIfWakeable();
         ackRequests.reportUnread();
         return resumable;
@@ -420,62 +450,62 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         return sleeping.remaining(sleepTimeout, context.timers().now());
     }
 
+    /** Announces the stream whose resumption has brought a session to this node, before the session is restored. */
+    public void expectResumption(XmppStream other) {
+        resuming = other;
+    }
+
     /**
      * Resumes the session on another stream (XEP-0198 5). The count in {@code <resumed/>} must include every stanza that
      * this node has received, or the client would send those again. It also acknowledges them, so the resumption waits
-     * until they would survive a failure of this node.
+     * until they would survive a failure of this node. A later attempt ends an earlier one.
      *
      * @param acknowledged the number of stanzas that the client has received
      */
     public CompletionStage<ResumeResult> resume(XmppStream other, int acknowledged) {
+        resuming = other;
+        return attempt(other, acknowledged).whenComplete((result, failure) -> {
+            if (other.equals(resuming)) {
+                resuming = null;
+                if (isDetachedToResume && !session.isClosed()) {
+                    session.lifecycle().detach(); // The client is away after all.
+                }
+            }
+        });
+    }
+
+    private CompletionStage<ResumeResult> attempt(XmppStream other, int acknowledged) {
         ResumeResult refusal = acceptResumption(acknowledged);
         if (refusal != null) {
             return CompletableFuture.completedFuture(refusal);
         }
-        if (session.get(COUNT_IN_DOUBT)) {
-            return resumeAfter(awaitOwnReplica(), other, acknowledged);
-        }
-        boolean wasAttached = !session.isDetached();
-        XmppStream previous = session.stream();
-        if (wasAttached && inbound.isSettled()) {
-            session.onDisconnected();
-        } else if (wasAttached) {
-            session.lifecycle().detach();
-        }
-        if (wasAttached) {
+        // Without replay, a move may lower the count. Until the standby has the session, a failover could report the
+        // higher one.
+        boolean isReady = inbound.mayReportAll()
+                && !(inbound.journal() instanceof InboundJournal
+                        && inbound.hasMigrated()
+                        && replication.awaitsSnapshot());
+        if (!session.isDetached()) {
+            XmppStream previous = session.stream();
+            if (isReady) {
+                session.onDisconnected();
+            } else {
+                session.lifecycle().detach();
+            }
             previous.abandon(
                     StreamError.of(StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
         }
-        if (inbound.isSettled()) {
+        if (isReady) {
             return CompletableFuture.completedFuture(attach(other));
         }
-        return resumeAfter(inbound.awaitSettled(context.timers()), other, acknowledged);
-    }
-
-    /** Completes with true when this node's standby has the session, or with false if that takes too long. */
-    private CompletionStage<Boolean> awaitOwnReplica() {
-        CompletableFuture<Boolean> result = new CompletableFuture<>();
-        Timers.Timer deadline =
-                context.timers().after(InboundAckTracker.PARTIAL_ACK_DELAY, () -> result.complete(false));
-        CompletionStage<?> replicated = replication.awaitJournal();
-        (replicated == null ? CompletableFuture.completedFuture(null) : replicated)
-                .thenRunAsync(
-                        () -> {
-                            deadline.cancel();
-                            session.set(COUNT_IN_DOUBT, false);
-                            result.complete(true);
-                        },
-                        session::onLoop);
-        return result;
-    }
-
-    private CompletionStage<ResumeResult> resumeAfter(
-            CompletionStage<Boolean> ready, XmppStream other, int acknowledged) {
-        return ready.thenComposeAsync(
-                isReady -> isReady && !other.hasEnded()
-                        ? resume(other, acknowledged)
-                        : CompletableFuture.completedFuture(new ResumeResult.NotNow()),
-                session::runLater);
+        BooleanSupplier isWanted = () -> other.equals(resuming) && !other.hasEnded();
+        return new PendingResumption(this, shared.failover(), isWanted)
+                .start()
+                .thenComposeAsync(
+                        mayContinue -> mayContinue && isWanted.getAsBoolean()
+                                ? attempt(other, acknowledged)
+                                : CompletableFuture.completedFuture(new ResumeResult.NotNow()),
+                        session::runLater);
     }
 
     /** Applies the count of a resuming client. Returns the answer if the session cannot be resumed, or else null. */
@@ -498,6 +528,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     private ResumeResult attach(XmppStream other) {
+        isDetachedToResume = false;
         session.lifecycle().attach();
         ackRequests.cancel();
         sleep = null;
@@ -550,7 +581,16 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             session.stream().takeQueuedStanzas(); // The client may bind again on the same stream.
             left.addAll(0, awaitingBinding);
         }
-        if (left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
+        boolean hasOwed = false;
+        if (inbound.journal() instanceof ReplayJournal journal && journal.hasOwed()) {
+            hasOwed = true;
+            // The queues of the components keep the handled stanzas, unless they have left them to the session's next
+            // node.
+            journal.forEachOwedAfter(
+                    session.isSuperseded() ? inbound.safe() : inbound.handled(),
+                    (routed, number) -> shared.failover().routeOwed(routed, session.id(), number));
+        }
+        if (hasOwed || left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
             replication.stopAfterRerouting(() -> reroute(left));
         } else {
             replication.stop();

@@ -68,6 +68,10 @@ public final class ResumeHandler implements SessionResumer {
 
     private CompletionStage<ResumeResult> findAndResume(
             XmppStream stream, BareJid account, String resumptionId, int handled) {
+        if (stream.hasEnded()) {
+            return CompletableFuture.completedFuture(
+                    new ResumeResult.NotNow()); // The client may have resumed elsewhere.
+        }
         String id = ResumptionIds.sessionId(resumptionId);
         if (remote.isIncoming(id) || cluster.leaseState() == LeaseState.IN_DOUBT) {
             // The session is still moving here for an earlier resumption attempt, or may have failed over during a

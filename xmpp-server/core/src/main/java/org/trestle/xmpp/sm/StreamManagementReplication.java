@@ -3,9 +3,11 @@ package org.trestle.xmpp.sm;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
+import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.session.SessionReplication;
 
@@ -38,11 +40,23 @@ public interface StreamManagementReplication extends SessionReplication {
      */
     void removeUnsent(BitSet ages);
 
-    /** Starts the {@link InboundJournal} of a session that has become resumable before the cluster's upgrade. */
+    /** Starts the journal that the cluster's feature level allows, unless the client may resend stanzas that it would lack. */
     void startJournalIfPossible();
 
-    /** Replicates the latest entry of the session's journal. */
-    void replicateAdded(InboundJournal journal);
+    /** Replicates the latest entry of the session's journal. The record may wait for the next frame, or for {@link #awaitJournal}. */
+    void replicateAdded(SessionJournal journal);
+
+    /** Replicates that the stanza with this number is owed. */
+    void replicateOwed(ReplayJournal journal, int number);
+
+    /** Returns whether the standby has yet to acknowledge the session's latest snapshot. */
+    boolean awaitsSnapshot();
+
+    /** Runs a task when the handled stanzas have reached their recipients' nodes, except for those that wait for a component. */
+    void whenPassedOn(Runnable task);
+
+    /** Moves a session that waits on its standby to this node, because this session's resumption depends on it. */
+    void adoptRecipient(Binding recipient);
 
     /** Schedules the replication of the handled and acknowledged counts. */
     void countsChanged();

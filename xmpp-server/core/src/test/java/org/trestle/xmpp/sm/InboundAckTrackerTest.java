@@ -303,8 +303,8 @@ final class InboundAckTrackerTest {
     @Test
     void aJournalStartsOnlyWhenNoEarlierStanzaCanBeResent() {
         receive(1);
-        assertFalse(tracker.startJournal());
+        assertFalse(tracker.startJournal(false));
         completeAllBarriers();
-        assertTrue(tracker.startJournal());
+        assertTrue(tracker.startJournal(false));
     }
 }

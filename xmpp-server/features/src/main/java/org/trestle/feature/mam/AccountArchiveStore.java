@@ -77,8 +77,8 @@ final class AccountArchiveStore implements AutoCloseable {
      * @param author the sender's account, or null if the sender does not archive the message
      * @param recipient the recipient's account, or null if the recipient does not archive the message
      * @param forwarded describes the original stanza if a room has forwarded the message, and is null otherwise
-     * @param onFailure runs on that loop if the commit fails, before the returned future completes. If the sender will resend
-     *     the message, it runs only when the log would reject that copy.
+     * @param onFailure runs on that loop if the commit fails, before the returned future completes, unless another
+     *     node continues the sender's session
      * @return a future that completes normally on that loop when the commit has succeeded or failed
      * @throws StoreException if the store refuses the message
      */
@@ -138,8 +138,6 @@ final class AccountArchiveStore implements AutoCloseable {
         Change built = change.build();
         Runnable afterCommit = release;
         int number = forwarded == null ? sender.sequenceNumber() : forwarded.sequenceNumber();
-        char channel =
-                forwarded == null ? ArchiveDeduplicationTable.ACCOUNTS : ArchiveDeduplicationTable.channelOf(forwarded);
         boolean isRetried = recipient == null && !hasArchived(sender, number);
         // A later message that is committed meanwhile would make the retry look like a duplicate.
         Supplier<Change> unnumbered = () -> {
@@ -150,35 +148,16 @@ final class AccountArchiveStore implements AutoCloseable {
             return unconditional.build();
         };
         Supplier<Change> retried = () -> hasArchived(sender, number) && !sender.willResend() ? unnumbered.get() : built;
-        Consumer<Tables.Outcome> onOutcome = outcome -> sender.onMessageCommitted(channel, number, outcome);
         return services.delivery()
                 .commits()
                 .add(sender.loop(), CommitBatcher.Kind.ARCHIVED, () -> commit(built, sender, afterCommit))
-                .thenAccept(onOutcome)
-                .exceptionallyCompose(
-                        failure -> retry(retried, sender, onOutcome, failure, isRetried ? MAX_RETRIES : 0))
+                .thenAccept(outcome -> {})
+                .exceptionallyCompose(failure -> retry(retried, sender, failure, isRetried ? MAX_RETRIES : 0))
                 .exceptionally(failure -> {
                     if (!sender.willResend()) {
                         onFailure.accept(failure);
-                    } else if (isRetried) {
-                        sender.leaveToResend(
-                                channel, number, () -> commitForMovedSender(unnumbered, sender, onFailure));
-                    } else {
-                        sender.leaveToResend(channel, number, () -> onFailure.accept(failure));
                     }
                     return null;
-                });
-    }
-
-    /** Makes the last attempt for a message that only its sender archives, and that has already been delivered. */
-    private void commitForMovedSender(Supplier<Change> change, ConnectedPeer sender, Consumer<Throwable> onFailure) {
-        services.delivery()
-                .commits()
-                .add(sender.loop(), CommitBatcher.Kind.ARCHIVED, () -> tables.commit(change.get()))
-                .whenComplete((outcome, failure) -> {
-                    if (failure != null) {
-                        onFailure.accept(failure);
-                    }
                 });
     }
 
@@ -203,28 +182,16 @@ final class AccountArchiveStore implements AutoCloseable {
      * Commits a message again that only its sender archives. It has been delivered, so it can no longer be refused. Runs on
      * the sender's event loop, where the result completes too.
      */
-    private CompletionStage<Void> retry(
-            Supplier<Change> change,
-            ConnectedPeer sender,
-            Consumer<Tables.Outcome> onOutcome,
-            Throwable failure,
-            int retries) {
+    private CompletionStage<Void> retry(Supplier<Change> change, ConnectedPeer sender, Throwable failure, int retries) {
         if (retries == 0 || sender.willResend() || CommitFailureStanzaErrors.isStateFull(failure)) {
             return CompletableFuture.failedFuture(failure);
         }
         return OptimisticUpdate.commit(
-                        next -> sender.commit(tables, next)
-                                .thenApplyAsync(
-                                        outcome -> {
-                                            onOutcome.accept(outcome);
-                                            return outcome;
-                                        },
-                                        sender::onLoop),
+                        next -> sender.commit(tables, next).thenApplyAsync(outcome -> outcome, sender::onLoop),
                         () -> new OptimisticUpdate.Plan<>(change.get(), true),
                         () -> new IllegalStateException("the sender's sequence number keeps changing"))
                 .thenAccept(done -> {})
-                .exceptionallyComposeAsync(
-                        again -> retry(change, sender, onOutcome, again, retries - 1), sender::onLoop);
+                .exceptionallyComposeAsync(again -> retry(change, sender, again, retries - 1), sender::onLoop);
     }
 
     /** Returns the archive ID of a message that may be one of several copies for an account's devices, and otherwise null. */

@@ -122,12 +122,7 @@ final class AccountArchiver implements MessageArchiver {
         boolean mayBeResent = sender.mayBeResending();
         Consumer<StanzaError> refuse = error -> {
             refused.increment();
-            context.router()
-                    .refuse(
-                            message,
-                            mayBeResent || sender.willResend() ? error.withUnknownOutcome() : error,
-                            sequenceId,
-                            number);
+            context.router().refuse(message, mayBeResent ? error.withUnknownOutcome() : error, sequenceId, number);
         };
         CompletableFuture<Void> committed;
         try {
@@ -161,9 +156,7 @@ final class AccountArchiver implements MessageArchiver {
         }
         // If the sender has disconnected, it cannot receive an error. Instead, route the message again once this node
         // is back in service.
-        if (sender.isClosed()
-                && !sender.willResend()
-                && context.router().routeWhenServing(message, StanzaOrigin.none())) {
+        if (sender.isClosed() && context.router().routeWhenServing(message, StanzaOrigin.none())) {
             return;
         }
         refuse.accept(

@@ -20,6 +20,14 @@ public enum Defect {
     NO_DUPLICATE_FILTER("NoDuplicatesRule"),
     /** Invariant 5: the frames in flight to a lost node are returned late, and stay behind newer stanzas. */
     LATE_RETURN_OF_FRAMES("OrderingRule"),
+    /** A direct stanza takes effect before the standby has it. */
+    NO_JOURNAL_WAIT("NoDuplicatesRule|GivenUpRule"),
+    /** A session's next node counts the stanzas of the journal without replaying them. */
+    NO_REPLAY("NoLossRule"),
+    /** A restored session ignores the message that only the log has accepted. */
+    NO_LOG_COUNT("NoDuplicatesRule|GivenUpRule|ArchiveExactlyOnceRule"),
+    /** Every message precedes its entry in the journal, although earlier ones are unconfirmed. */
+    JOURNAL_ALWAYS_SKIPPED("SessionSurvivalRule"),
     /** A sender's stanzas do not wait when they change between the bus and the log. */
     NO_WAIT_BETWEEN_PATHS("OrderingRule"),
     /** A direct stanza does not wait for the stanzas from the log that are queued for its recipient. */

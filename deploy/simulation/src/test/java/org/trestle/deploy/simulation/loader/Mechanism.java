@@ -21,7 +21,17 @@ public enum Mechanism {
     /** A connector recognizes a stanza that it has received over another connection. */
     CONNECTOR_DISCARDS_DUPLICATE(returns(false, "ReceivedOriginSet", "add")),
 
-    /** A resent stanza gets the number of its first copy. */
+    /** A session's next node replays a stanza of the journal. */
+    STANZA_REPLAYED(uses("start", "ClientSession", "replay")),
+    /** The log has accepted a message that the replica lacks. */
+    MESSAGE_FOUND_IN_LOG(uses("add", "ReplayJournal", "reconcileWithLog")),
+    /** A resumption counts a stanza that waits for a component. */
+    STANZA_OWED(returns(true, "ReplayJournal", "owe")),
+    /** A resumption makes its node adopt the session of a recipient. */
+    RECIPIENT_ADOPTED(enters("ReplicaWriter", "adoptRecipient")),
+    /** A commit is rejected because its session or its node has lost the right to it. */
+    COMMIT_FENCED(returns(false, "ClusterState", "isFromOwner")),
+    /** A stanza that another server resends gets the number of its first copy. */
     RESENT_STANZA_RECOGNIZED(uses("number", "InboundJournal", "findOriginal")),
 
     /** A session continues from its replica. */

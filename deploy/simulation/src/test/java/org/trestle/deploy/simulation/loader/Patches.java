@@ -2,6 +2,9 @@ package org.trestle.deploy.simulation.loader;
 
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.protocol.CommandRequest;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +25,7 @@ import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.route.bus.Envelope;
 
 /**
@@ -84,6 +88,11 @@ public final class Patches {
                     null),
             always("KeyDerivation", "saltedPassword", salt -> salt),
             always("StoreWorker", "receive", NOTHING),
+            always("ReplayJournal", "encode", Patches::encodeHidden),
+            always(
+                    "ReplayJournal",
+                    "decode",
+                    bytes -> StanzaCodec.read(Unpooled.wrappedBuffer(inverted((byte[]) bytes)))),
             always("UnacknowledgedFrameStore", "write", frames -> SAVED_FRAMES.put(node(), frames)),
             always("UnacknowledgedFrameStore", "read", none -> SAVED_FRAMES.getOrDefault(node(), List.of())),
             always(
@@ -112,6 +121,10 @@ public final class Patches {
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "checkEpochs", NOTHING),
             defect(Defect.LATE_RETURN_OF_FRAMES, "StanzaAwaitingReplica", "inOrder", stanzas -> stanzas),
+            defect(Defect.NO_JOURNAL_WAIT, "ClientSession", "awaitJournal", NOTHING),
+            defect(Defect.NO_REPLAY, "ClientSession", "replay", NOTHING),
+            defect(Defect.NO_LOG_COUNT, "ReplayJournal", "reconcileWithLog", journal -> true),
+            defect(Defect.JOURNAL_ALWAYS_SKIPPED, "ClientSession", "mayPrecedeJournal", message -> true),
             defect(Defect.NO_WAIT_BETWEEN_PATHS, "SenderStanzaSequencer", "mayStart", path -> true),
             defect(Defect.NO_WAIT_FOR_LOG_QUEUE, "RecipientDeliverySequencer", "isBehindLog", none -> false),
             defect(Defect.NO_EARLY_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
@@ -188,6 +201,21 @@ public final class Patches {
     private static boolean isLostCommand(Object message) {
         return message instanceof CommandRequest
                 && LOSING_COMMANDS.contains(World.current().loop().host());
+    }
+
+    /** Hides a journal's copy of a stanza from {@code StanzaCopies}, because each known copy widens the excuses. */
+    private static byte[] encodeHidden(Object stanza) {
+        ByteBuf out = Unpooled.buffer();
+        StanzaCodec.write(out, (Stanza) stanza);
+        return inverted(ByteBufUtil.getBytes(out));
+    }
+
+    private static byte[] inverted(byte[] bytes) {
+        byte[] result = new byte[bytes.length];
+        for (int i = 0; i < bytes.length; i++) {
+            result[i] = (byte) ~bytes[i];
+        }
+        return result;
     }
 
     /** A share queues only the end of its turn by itself. */

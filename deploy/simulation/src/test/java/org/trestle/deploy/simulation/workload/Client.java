@@ -5,6 +5,10 @@ import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -239,15 +243,47 @@ final class Client extends StreamPeer {
         if (resumptionId == null) {
             return;
         }
+        if (habit == ResendHabit.SCRAMBLED) {
+            resendScrambled();
+        }
         while (!unacknowledged.isEmpty()) {
             Outgoing stanza = unacknowledged.removeLast();
             if (habit == ResendHabit.WITH_DELAY_STAMP) {
                 unsent.addFirst(new Outgoing(ResendHabit.addDelayStamp(stanza.xml, address()), stanza.sent));
             } else if (habit == ResendHabit.UNCHANGED || stanza.sent == null) {
                 unsent.addFirst(stanza);
+            } else {
+                history.giveUp(stanza.sent);
             }
         }
         goOnline();
+    }
+
+    private void resendScrambled() {
+        Map<String, Deque<Outgoing>> byRecipient = new LinkedHashMap<>();
+        for (Outgoing stanza : unacknowledged) {
+            if (stanza.sent != null && world.chance(30)) {
+                history.giveUp(stanza.sent);
+            } else {
+                String xml = stanza.xml.replace("</message>", "<thread>" + world.nanos() + "</thread></message>");
+                byRecipient
+                        .computeIfAbsent(stanza.sent == null ? "" : stanza.sent.to(), first -> new ArrayDeque<>())
+                        .add(new Outgoing(xml, stanza.sent));
+            }
+        }
+        unacknowledged.clear();
+        // The stanzas without a number, such as a join, stay ahead of those that may depend on them.
+        Deque<Outgoing> first = Objects.requireNonNullElseGet(byRecipient.remove(""), ArrayDeque::new);
+        while (!byRecipient.isEmpty()) {
+            String recipient = world.any(List.copyOf(byRecipient.keySet()));
+            unsent.addFirst(byRecipient.get(recipient).removeLast());
+            byRecipient.values().removeIf(Deque::isEmpty);
+        }
+        first.descendingIterator().forEachRemaining(unsent::addFirst);
+        unsent.addFirst(new Outgoing(
+                "<message type='chat' to='" + address()
+                        + "'><active xmlns='http://jabber.org/protocol/chatstates'/></message>",
+                null));
     }
 
     private void goOnline() {

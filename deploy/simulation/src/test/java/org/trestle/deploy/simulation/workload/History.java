@@ -2,8 +2,10 @@ package org.trestle.deploy.simulation.workload;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent;
@@ -19,6 +21,7 @@ public final class History {
     private final World world;
     private final List<HistoryEvent> events = new ArrayList<>();
     private final Map<String, Sent> sent = new HashMap<>();
+    private final Set<String> givenUp = new LinkedHashSet<>();
 
     public History(World world) {
         this.world = world;
@@ -51,6 +54,16 @@ public final class History {
         if (stanza != null) {
             record(stanza.from, HistoryEvent.NO_NODE, EventType.ACKED, stanza.to, stanza.number);
         }
+    }
+
+    /** Records that a resumption has not counted a stanza, and that its client does not send it again. */
+    void giveUp(Sent stanza) {
+        givenUp.add(stanza.number);
+    }
+
+    /** Returns the numbers of the stanzas that must never arrive. */
+    public Set<String> givenUp() {
+        return givenUp;
     }
 
     private Sent sendNumbered(String from, Object node, String to, String number) {

@@ -11,10 +11,20 @@ public enum ResendHabit {
     WITH_DELAY_STAMP,
 
     /** It drops them, as slixmpp does. Its program repeats only the requests and the presence on which its own state depends. */
-    NO_RESEND;
+    NO_RESEND,
+    /**
+     * It sends a chat state first, and then some of them with another serialization. It changes their order, except among those
+     * for one recipient, which the rules would count against the server.
+     */
+    SCRAMBLED;
 
     /** This time precedes every run, which tells the stamp from those of the server. */
     private static final String STAMP = "2025-06-01T00:00:00Z";
+
+    /** Returns whether a cluster with members of the previous release keeps its promises to such a client. */
+    public boolean isRecognizedByFingerprints() {
+        return this == UNCHANGED || this == WITH_DELAY_STAMP;
+    }
 
     static String addDelayStamp(String xml, String sender) {
         return xml.contains(STAMP)

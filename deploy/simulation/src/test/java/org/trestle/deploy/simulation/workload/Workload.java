@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -413,6 +414,41 @@ public final class Workload {
         breakConnection();
         world.after(150, 250, chat);
         return from.anyNode();
+    }
+
+    private Client anyResumingClient(@Nullable Client except) {
+        return world.any(clients.stream()
+                .filter(each -> each.cluster == cluster && !each.name.equals(FORGETFUL) && each != except)
+                .toList());
+    }
+
+    /** Breaks a client's connection in the middle of a burst of its stanzas. */
+    public void moveSender() {
+        Client sender = anyResumingClient(null);
+        for (int i = 0; i < 8; i++) {
+            world.after(0, 120, () -> send(sender));
+        }
+        breakConnectionOf(sender, 40, 80);
+    }
+
+    /** Breaks the connections of two clients while one writes to the other. {@code delay} gets their nodes. */
+    public void moveSenderAndRecipient(BiConsumer<SimNode, SimNode> delay) {
+        Client from = anyResumingClient(null);
+        Client to = anyResumingClient(from);
+        delay.accept(from.anyNode(), to.anyNode());
+        for (int i = 0; i < 12; i++) {
+            world.after(0, i < 5 ? 80 : 900, () -> sendChat(from, to, to.address(), world.chance(15)));
+        }
+        breakConnectionOf(to, 0, 40);
+        breakConnectionOf(from, 40, 120);
+    }
+
+    private void breakConnectionOf(Client client, int minMillis, int maxMillis) {
+        world.after(minMillis, maxMillis, () -> {
+            if (client.online) {
+                client.disconnect("broken", world.chance(50));
+            }
+        });
     }
 
     private void resuming(String name) {

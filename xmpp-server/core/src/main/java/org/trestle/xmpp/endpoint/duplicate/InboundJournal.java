@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.ElementFilter;
 import org.trestle.protocol.stanza.Iq;
@@ -22,9 +23,10 @@ import org.trestle.protocol.stanza.StanzaCodec;
  *
  * <p>The journal has a fingerprint of each unacknowledged stanza, which must reach the standby before the stanza takes
  * effect. After a move, a stanza with one of these fingerprints gets the number of its first copy, and any other stanza
- * gets an unused number. Positions and numbers wrap around. This class is not thread-safe.
+ * gets an unused number. Streams from other servers have this journal. Sessions have it only below the feature level of the
+ * {@link ReplayJournal}. This class is not thread-safe.
  */
-public final class InboundJournal {
+public final class InboundJournal implements SessionJournal {
     /** The size at which the stream must stop reading until stanzas have been acknowledged. */
     private static final int MAX_ENTRIES = 1 << 15;
 
@@ -63,7 +65,6 @@ public final class InboundJournal {
     private int offset;
 
     private int interposed;
-    private int passedOver;
     private long lastResendNanos;
 
     /** @param uncounted the number of stanzas that the stream has received before position 1 */
@@ -71,7 +72,7 @@ public final class InboundJournal {
         offset = uncounted;
     }
 
-    /** Returns the number of a new stanza at this position. It is never 0, which stands for no number. */
+    @Override
     public int newNumberAt(int position) {
         return position + offset == 0 ? 1 : position + offset;
     }
@@ -79,7 +80,6 @@ public final class InboundJournal {
     /** Records a stanza. Returns the number of its first copy if it is resent, and otherwise 0. */
     public int add(Stanza stanza, int position, long nanos) {
         long fingerprint = fingerprintOf(stanza);
-        passedOver = 0;
         int original = expected.isEmpty() ? 0 : findOriginal(stanza, fingerprint, nanos);
         received.add(new Entry(position, original == 0 ? newNumberAt(position) : original, fingerprint));
         return original;
@@ -102,14 +102,13 @@ public final class InboundJournal {
                 lastResendNanos = nanos;
                 return next.number;
             }
-            passedOver = next.number;
         }
         return 0;
     }
 
-    /** Returns the number of the last expected stanza that the last {@link #add} has shown not to be resent, or 0. */
-    public int passedOver() {
-        return passedOver;
+    /** Returns the journal that continues this empty one, or null while the peer may still resend an expected stanza. */
+    public @Nullable ReplayJournal successor(long nanos) {
+        return expected.isEmpty() || nanos - lastResendNanos > RESEND_TIMEOUT_NANOS ? new ReplayJournal(offset) : null;
     }
 
     /** Libraries send answers, their presence and requests to the server by themselves, also before they resend. */
@@ -128,7 +127,7 @@ public final class InboundJournal {
                 .asLong();
     }
 
-    /** Forgets the stanzas up to a position, because no node will ask the peer to resend them. */
+    @Override
     public void acknowledge(int position) {
         while (!received.isEmpty() && received.element().position - position <= 0) {
             received.remove();
@@ -138,7 +137,7 @@ public final class InboundJournal {
         }
     }
 
-    /** Continues the stream on another node, which tells the peer that the stanzas up to this position are handled. */
+    @Override
     public void continueAfter(int position) {
         continueAfter(position, received.isEmpty() ? position : received.getLast().position);
     }
@@ -173,21 +172,23 @@ public final class InboundJournal {
         return new InboundJournal(offset);
     }
 
-    public boolean isFull() {
+    @Override
+    public boolean isFull(boolean isService) {
         return received.size() >= MAX_ENTRIES;
     }
 
-    /** Returns an estimate of the heap that the entries hold, in bytes. */
+    @Override
     public long footprint() {
         return ((long) received.size() + expected.size()) * ENTRY_BYTES;
     }
 
-    /** Encodes the effect of the last {@link #add}, which {@link #applyAdded} repeats on a replica. */
+    @Override
     public void writeAdded(ByteBuf out) {
         received.getLast().write(out);
         StanzaCodec.number(out, expected.size());
     }
 
+    @Override
     public void applyAdded(ByteBuf in) {
         received.add(Entry.read(in));
         long stillExpected = StanzaCodec.number(in);
@@ -196,6 +197,7 @@ public final class InboundJournal {
         }
     }
 
+    @Override
     public void write(ByteBuf out) {
         out.writeInt(offset);
         for (Deque<Entry> entries : List.of(received, expected)) {

@@ -33,7 +33,7 @@ import org.trestle.xmpp.endpoint.admission.CommitAdmission;
  *   <li>It goes through the log, and the other nodes have not confirmed that they have received an earlier stanza for
  *       the same recipient over the bus.
  *   <li>It needs a commit, and the stream awaits its turn in the {@link CommitAdmission}.
- *   <li>It is not a query, and the standby could not yet recognize it if it were resent.
+ *   <li>It is not a query, and neither the standby has accepted it, nor may the log accept it.
  * </ol>
  *
  * <p>Consecutive messages on one path therefore never wait for each other. The {@link Scope} decides which later stanzas
@@ -103,6 +103,14 @@ public final class SenderStanzaSequencer {
         default @Nullable CompletionStage<?> awaitJournal() {
             return null;
         }
+
+        /** Returns whether the log may accept the message that is being received before the standby has its entry. */
+        default boolean mayPrecedeJournal(Stanza message) {
+            return false;
+        }
+
+        /** Called when a message that needs a numbered commit has been handled without one, for example by an error. */
+        default void onCommitSkipped() {}
 
         /** Announces the path of the stanza that {@link #handle} gets next. */
         default void beforeHandling(StanzaPath path) {}
@@ -229,7 +237,9 @@ public final class SenderStanzaSequencer {
     public void receive(Stanza stanza, Sender sender) {
         StanzaPath path = pathOf(stanza, sender);
         List<Jid> keys = keysOf(stanza, path, sender);
-        CompletionStage<?> journaled = path.usesBus() || path.usesLog() ? sender.awaitJournal() : null;
+        boolean precedesJournal = path.isNumberedCommit() && deferred == null && sender.mayPrecedeJournal(stanza);
+        CompletionStage<?> journaled =
+                !precedesJournal && (path.usesBus() || path.usesLog()) ? sender.awaitJournal() : null;
         if (journaled == null
                 && (deferred == null || (waiting != null && mayOvertake(stanza, path, keys, waiting)))
                 && mayStart(stanza, keys, path)
@@ -237,6 +247,9 @@ public final class SenderStanzaSequencer {
                 && isPrepared(stanza, sender)) {
             handle(stanza, path, keys, sender);
             return;
+        }
+        if (precedesJournal) {
+            journaled = sender.awaitJournal(); // The message may take another path when its turn comes.
         }
         if (deferred == null) {
             deferred = new ArrayList<>();
@@ -483,6 +496,11 @@ public final class SenderStanzaSequencer {
         } finally {
             currentWork = null;
             handlingMessage = false;
+        }
+        if (work != null
+                && path.isNumberedCommit()
+                && allOf(work).toCompletableFuture().isDone()) {
+            sender.onCommitSkipped(); // A commit would wait for its batch.
         }
         if (work == null || work.isEmpty()) {
             sent(stanza, path, keys);

@@ -15,7 +15,10 @@ public enum StanzaPath {
     FORWARDED(Via.BUS, Audience.ANYBODY, Overlap.PIPELINED),
     /** A change that this node announces after committing it, such as broadcast presence or a published item. */
     BROADCAST(Via.BUS, Audience.ANYBODY, Overlap.EXCLUSIVE),
-    /** A message that the recipient's node delivers when it applies it to the archive or to offline storage. */
+    /** A message that the recipient's node delivers when it applies it to the archive. */
+    ARCHIVED(Via.LOG, Audience.ADDRESSEE, Overlap.PIPELINED),
+
+    /** A message that the recipient's node delivers from offline storage, without an archive. */
     STORED(Via.LOG, Audience.ADDRESSEE, Overlap.PIPELINED),
     /** A message to all occupants of a room. */
     ROOM_MESSAGE(Via.LOG, Audience.ANYBODY, Overlap.PIPELINED),
@@ -59,6 +62,11 @@ public enum StanzaPath {
     /** Returns whether recipients may get stanzas when their nodes apply the log. */
     public boolean usesLog() {
         return via == Via.LOG || via == Via.BOTH;
+    }
+
+    /** Returns whether the stanza's only effect is one commit, which records its sequence number. */
+    boolean isNumberedCommit() {
+        return this == ARCHIVED || this == ROOM_MESSAGE;
     }
 
     /** Returns whether the stanza may need an entry in the log. */

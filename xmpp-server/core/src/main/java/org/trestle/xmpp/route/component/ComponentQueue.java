@@ -4,10 +4,13 @@ import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
@@ -31,9 +34,6 @@ final class ComponentQueue {
     /** How long a connection that is no longer the active one may take to confirm its next stanza. */
     private static final int RECEIPT_TIMEOUT_SECONDS = 10;
 
-    /** How long a component that does not read may keep the senders from being acknowledged. */
-    private static final int MAX_ACK_DELAY_SECONDS = 5;
-
     /** What all queues of a node share. */
     record Services(
             ComponentConnectionSelector connections,
@@ -54,19 +54,15 @@ final class ComponentQueue {
         final RoutingCharge charge;
         boolean wasSent;
 
-        /** Whether the sender may have been acknowledged although the stanza is unconfirmed. */
-        boolean mayBeAcknowledged;
-
         Entry(Envelope envelope, Envelope numbered, RoutingCharge charge) {
             this.numbered = numbered;
             this.envelope = envelope;
             this.charge = charge;
         }
 
-        /** Returns whether the sender continues on another node, and sends the stanza again there. */
+        /** Returns whether the sender continues on another node, which sends the stanza again. */
         boolean willBeResent() {
             return (envelope.sequenceNumber() != 0 || envelope.stanza() instanceof Presence)
-                    && !mayBeAcknowledged
                     && envelope.source() instanceof Endpoint sender
                     && sender.willResend();
         }
@@ -269,12 +265,25 @@ final class ComponentQueue {
             return true;
         }
         for (Entry entry : unconfirmed) {
-            if (!entry.mayBeAcknowledged && entry.envelope.session().equals(sequenceId)) {
+            if (entry.envelope.session().equals(sequenceId)) {
                 int number = entry.envelope.sequenceNumber();
                 return number == 0 || number - upToNumber <= 0;
             }
         }
         return false;
+    }
+
+    /** Passes on a sender's numbered messages and IQs. Its presence is left out, because it ends with its session. */
+    void forEachOf(String sequenceId, ObjIntConsumer<Stanza> consumer) {
+        removeConfirmed();
+        for (Deque<Entry> entries : List.of(unconfirmed, unsent)) {
+            for (Entry entry : entries) {
+                Envelope envelope = entry.envelope;
+                if (envelope.sequenceId().equals(sequenceId) && !(envelope.stanza() instanceof Presence)) {
+                    consumer.accept(envelope.stanza(), envelope.sequenceNumber());
+                }
+            }
+        }
     }
 
     long size() {
@@ -286,12 +295,8 @@ final class ComponentQueue {
     boolean tick() {
         removeConfirmed();
         if (transfer != null && !unconfirmed.isEmpty()) {
-            boolean isActive = services.connections.isActive(transfer.to());
-            secondsWithoutReceipt++;
-            if (isActive && secondsWithoutReceipt > MAX_ACK_DELAY_SECONDS) {
-                unconfirmed.forEach(entry -> entry.mayBeAcknowledged |= !entry.willBeResent());
-                secondsWithoutReceipt = MAX_ACK_DELAY_SECONDS;
-            } else if (secondsWithoutReceipt > RECEIPT_TIMEOUT_SECONDS) {
+            secondsWithoutReceipt = services.connections.isActive(transfer.to()) ? 0 : secondsWithoutReceipt + 1;
+            if (secondsWithoutReceipt > RECEIPT_TIMEOUT_SECONDS) {
                 rewind();
             }
         }

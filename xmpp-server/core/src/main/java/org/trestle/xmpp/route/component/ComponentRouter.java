@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Retry;
@@ -21,6 +22,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.route.bus.ComponentDeliveryAckSender;
@@ -104,6 +106,15 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             }
         }
         return null;
+    }
+
+    /** Passes on a sender's unconfirmed messages and IQs, with their numbers. Must be called on the sender's event loop. */
+    public void forEachWaiting(String sequenceId, ObjIntConsumer<Stanza> consumer) {
+        queues.forEach((loop, byDomain) -> {
+            if (loop.inEventLoop()) {
+                byDomain.values().forEach(queue -> queue.forEachOf(sequenceId, consumer));
+            }
+        });
     }
 
     @Override

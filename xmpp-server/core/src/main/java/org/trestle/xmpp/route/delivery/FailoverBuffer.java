@@ -2,6 +2,7 @@ package org.trestle.xmpp.route.delivery;
 
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -77,9 +78,6 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         /** Whether a stanza has come from another node or was returned. Such a stanza does not wait for a move to settle. */
         boolean hasRelayed;
 
-        /** Whether this node has been declared lost since the queue was created. */
-        volatile boolean wasFenced;
-
         SessionQueue(Binding recipient, boolean isForService) {
             this.recipient = recipient;
             this.isForService = isForService;
@@ -99,7 +97,6 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final NodeBus bus;
     private final Supplier<NodeId> self;
     private final UnsettledMoves moves;
-    private final AbandonedStanzas abandoned;
     private final SessionMemoryBudgets memory;
     private final Endpoints endpoints;
     private final Function<Jid, List<Jid>> sendersOf;
@@ -124,7 +121,6 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         this.moves = new UnsettledMoves(bus, dependencies.cluster().tables(), dependencies.endpoints()::loops, self);
         this.endpoints = dependencies.endpoints();
         this.sendersOf = sendersOf;
-        this.abandoned = new AbandonedStanzas(dependencies.cluster(), sendersOf);
         this.listener = listener;
         this.timers = dependencies.timers();
     }
@@ -295,11 +291,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             loopBuffer.bySender.computeIfPresent(
                     sender, (key, queues) -> queues.remove(buffered) && queues.isEmpty() ? null : queues);
         }
-        for (BufferedStanza each : buffered.all) {
-            if (!buffered.wasFenced || !abandoned.contains(each.recipient, each.envelope)) {
-                redeliver(of, each.recipient, each.envelope);
-            }
-        }
+        buffered.all.forEach(each -> redeliver(of, each.recipient, each.envelope));
         buffered.released.complete(null);
         if (!buffered.sequenceIds.isEmpty()) {
             bus.onAcknowledged(() -> buffered.forwarded.complete(null));
@@ -313,8 +305,21 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         return stage == null || stage.isDone() ? null : stage;
     }
 
-    public AbandonedStanzas abandoned() {
-        return abandoned;
+    /** See {@link FailoverRouting#waitingRecipientsOf}. */
+    List<Binding> waitingRecipientsOf(ClientSession sender) {
+        LoopBuffer loopBuffer = buffersByLoop.get(sender.loop());
+        List<Binding> waiting = new ArrayList<>();
+        if (loopBuffer != null) {
+            for (SessionQueue queue : loopBuffer.bySession.values()) {
+                Binding now = queue.sequenceIds.contains(sender.id()) || queue.senders.contains(sender.address())
+                        ? directory.binding(queue.recipient.account(), queue.recipient.resource())
+                        : null;
+                if (now != null && now.waiting() && now.session().equals(queue.recipient.session())) {
+                    waiting.add(now);
+                }
+            }
+        }
+        return waiting;
     }
 
     /** Returns the sessions for which stanzas are buffered. Thread-safe. */
@@ -358,16 +363,6 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                 loop.execute(() -> release(loop, of));
             }
         });
-    }
-
-    @Override
-    public void nodeLost(NodeId node) {
-        if (node.equals(self.get())) {
-            abandoned.onOwnLoss();
-            buffersByLoop
-                    .values()
-                    .forEach(loopBuffer -> loopBuffer.bySession.values().forEach(queue -> queue.wasFenced = true));
-        }
     }
 
     @Override

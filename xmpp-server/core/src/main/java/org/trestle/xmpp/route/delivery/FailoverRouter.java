@@ -4,7 +4,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.ObjIntConsumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -35,8 +37,12 @@ public final class FailoverRouter implements FailoverRouting {
     private final RouteMeters meters;
     private final ToIntFunction<String> lastCommitted;
     private final BiFunction<String, Integer, @Nullable CompletionStage<?>> forComponents;
+    private final BiConsumer<String, ObjIntConsumer<Stanza>> waitingForComponents;
 
-    /** @param forComponents like {@link #awaitForwarded}, for the stanzas that wait for a component */
+    /**
+     * @param forComponents like {@link #awaitForwarded}, for the stanzas that wait for a component
+     * @param waitingForComponents implements {@link #forEachWaitingForComponent}
+     */
     public FailoverRouter(
             FailoverBuffer failoverBuffer,
             SessionPresenceTracker presenceTracker,
@@ -46,7 +52,9 @@ public final class FailoverRouter implements FailoverRouting {
             StanzaDispatcher.Rerouter rerouter,
             RouteMeters meters,
             ToIntFunction<String> lastCommitted,
-            BiFunction<String, Integer, @Nullable CompletionStage<?>> forComponents) {
+            BiFunction<String, Integer, @Nullable CompletionStage<?>> forComponents,
+            BiConsumer<String, ObjIntConsumer<Stanza>> waitingForComponents) {
+        this.waitingForComponents = waitingForComponents;
         this.forComponents = forComponents;
         this.failoverBuffer = failoverBuffer;
         this.presenceTracker = presenceTracker;
@@ -77,6 +85,21 @@ public final class FailoverRouter implements FailoverRouting {
     @Override
     public @Nullable CompletionStage<?> awaitBuffered(String sequenceId) {
         return failoverBuffer.awaitForwarded(sequenceId);
+    }
+
+    @Override
+    public List<Binding> waitingRecipientsOf(ClientSession sender) {
+        return failoverBuffer.waitingRecipientsOf(sender);
+    }
+
+    @Override
+    public void forEachWaitingForComponent(String sequenceId, ObjIntConsumer<Stanza> consumer) {
+        waitingForComponents.accept(sequenceId, consumer);
+    }
+
+    @Override
+    public void routeOwed(Stanza routed, String session, int number) {
+        rerouter.reroute(new Envelope(routed, null, 1, session, number), "");
     }
 
     @Override

@@ -36,7 +36,6 @@ public final class ReturnedStanzaHandler {
     private final UndeliveredStanzaPolicy undelivered;
     private final StanzaBouncer bounces;
     private final RefusedStanzas refused;
-    private final AbandonedStanzas abandoned;
     private final RouteMeters meters;
     private final StanzaDispatcher.Rerouter router;
     private final LongPredicate isOwn;
@@ -55,7 +54,6 @@ public final class ReturnedStanzaHandler {
             UndeliveredStanzaPolicy undelivered,
             StanzaBouncer bounces,
             RefusedStanzas refused,
-            AbandonedStanzas abandoned,
             RouteMeters meters,
             StanzaDispatcher.Rerouter router,
             LongPredicate isOwn) {
@@ -65,7 +63,6 @@ public final class ReturnedStanzaHandler {
         this.undelivered = undelivered;
         this.bounces = bounces;
         this.refused = refused;
-        this.abandoned = abandoned;
         this.meters = meters;
         this.router = router;
         this.isOwn = isOwn;
@@ -105,10 +102,6 @@ public final class ReturnedStanzaHandler {
         }
         if (routed.number() != 0 && refused.contains(routed.session(), routed.number())) {
             meters.dropped(StanzaDropReason.TWICE);
-            return;
-        }
-        if (abandoned.contains(routed, returnedFrame)) {
-            meters.dropped(StanzaDropReason.OVERTAKEN);
             return;
         }
         Binding survivor = domains.test(to.domain()) ? survivor(to, routed, returnedFrame) : null;
@@ -158,7 +151,6 @@ public final class ReturnedStanzaHandler {
             // not detect a duplicate.
             return;
         }
-        abandoned.onResend(routed, returnedFrame);
         Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {
             delivery.endpointEnded(session.session(), routed.recipient(), rerouted);

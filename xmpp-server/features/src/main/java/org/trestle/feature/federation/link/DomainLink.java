@@ -7,7 +7,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -74,9 +73,6 @@ final class DomainLink {
     /** The emptied queue that this node has handed over last. Its duplicate filter checks the stanzas that are relayed. */
     private @Nullable OutboundQueue handedOverQueue;
 
-    /** Whether the buffered stanzas have waited for the replacement of a lost owner. */
-    private boolean hasFailedOver;
-
     private boolean hasRequestedReplica;
     private int holds;
     private long relayUntilNanos;
@@ -84,12 +80,6 @@ final class DomainLink {
     private long keptAliveUntilNanos;
     private long lastLogIndex;
     private int lastLogNumber;
-
-    /** When this node last learned that it was declared lost. */
-    private OptionalLong lostNanos = OptionalLong.empty();
-
-    /** The standbys that this node had at that time, if it owned the link. */
-    private List<NodeId> standbysAtLoss = List.of();
 
     /** @param creator the principal to which this node charges the link */
     DomainLink(OutboundLinkDependencies services, DomainPair pair, Principal creator) {
@@ -147,26 +137,16 @@ final class DomainLink {
     }
 
     /** Resends a forwarded stanza that the bus has returned, together with all others that are unconfirmed. */
-    void returned(QueuedStanza stanza, Duration age, boolean predatesOwnLoss) {
+    void returned(QueuedStanza stanza, Duration age) {
         if (age.compareTo(KEEP_ALIVE) > 0) {
             services.bounce(stanza, NODE_WAS_AWAY); // The owner's duplicate filter may be gone.
             return;
         }
         forwarder.drainTo(buffer::addReturned);
-        if (!predatesOwnLoss || !hasSenderLeft(stanza)) {
-            buffer.addReturned(stanza, null);
-        }
+        buffer.addReturned(stanza, null);
         if (holds == 0) {
             hold();
         }
-    }
-
-    /**
-     * Only a client that has left this node may send its unacknowledged stanza again. If it does not, this node's copy would
-     * arrive behind the client's later stanzas.
-     */
-    private boolean hasSenderLeft(QueuedStanza stanza) {
-        return services.federation.endpoints().router().hasSenderLeft(stanza.stanza(), stanza.sequenceId());
     }
 
     void derivedFromLog(Stanza stanza, long logIndex) {
@@ -232,10 +212,6 @@ final class DomainLink {
      */
     private void advance() {
         if (isReady()) {
-            if (hasFailedOver) {
-                hasFailedOver = false;
-                buffer.discardUnacknowledged(this::hasSenderLeft);
-            }
             buffer.drainTo((stanza, handled) -> dispatch(stanza, null, handled));
             answerConfirmationRequests();
         } else if (sender == null && isWanted()) {
@@ -273,7 +249,6 @@ final class DomainLink {
         if (ownership.node() != null) {
             hold();
         }
-        hasFailedOver |= ownership.isOwnerLost();
         if (ownership.isOwnerLost() || (next != null && next.hasReplica())) {
             forwarder.drainTo(buffer::addReturned);
         } else {
@@ -331,7 +306,7 @@ final class DomainLink {
             // stanzas that it has seen, and remembers them for longer than a stanza may wait.
             long timeout = Math.min(services.queueTimeoutNanos(), KEEP_ALIVE.toNanos());
             unacknowledged.stream()
-                    .filter(stanza -> now - stanza.queuedNanos() < timeout && !isAbandoned(stanza))
+                    .filter(stanza -> now - stanza.queuedNanos() < timeout)
                     .forEach(stanza -> buffer.addReturned(stanza.queuedAt(now), null));
         } else {
             // The new owner may be past the log entries of these stanzas, so those from the log need sequence numbers.
@@ -347,25 +322,11 @@ final class DomainLink {
         }
     }
 
-    /**
-     * Tests a stanza of this node's former queue. If its client got an acknowledgement, the standbys have it too. Any other new
-     * owner may lack it.
-     */
-    private boolean isAbandoned(QueuedStanza stanza) {
-        return standbysAtLoss.stream().anyMatch(standby -> standby.equals(ownership.node()))
-                && lostNanos.isPresent()
-                && stanza.queuedNanos() - lostNanos.getAsLong() <= 0
-                && hasSenderLeft(stanza);
-    }
-
     /** Starts the failover of this link if the lost node was its owner. */
     void nodeLost(NodeId node) {
         if (node.equals(services.cluster.self())) {
             replica.ownEpochEnded();
-            lostNanos = OptionalLong.of(services.federation.nanos());
-            standbysAtLoss = sender == null ? List.of() : sender.standbys();
             forwarder.drainTo(buffer::addReturned);
-            buffer.discardUnacknowledged(this::hasSenderLeft);
             if (!buffer.isEmpty()) {
                 hold();
             }

@@ -80,20 +80,6 @@ final class LinkFailoverBuffer {
         removeWhile(any -> true, dispatcher);
     }
 
-    /** Discards the matching stanzas whose senders have not got an acknowledgement. */
-    void discardUnacknowledged(Predicate<QueuedStanza> condition) {
-        for (StanzaBuffer buffer : List.of(returned, waiting)) {
-            for (QueuedStanza stanza : buffer.drain()) {
-                if (deferredAcks.containsKey(stanza) && condition.test(stanza)) {
-                    returnedByKey.remove(StanzaKey.of(stanza), stanza);
-                    complete(deferredAcks.remove(stanza));
-                } else {
-                    buffer.add(stanza);
-                }
-            }
-        }
-    }
-
     /** Bounces the stanzas that have waited for longer than the queue's time limit. */
     void bounceExpired(long now, StanzaError error) {
         long timeout = services.queueTimeoutNanos();

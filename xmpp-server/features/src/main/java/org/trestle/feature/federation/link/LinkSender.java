@@ -525,11 +525,6 @@ final class LinkSender {
         replicator.whenReplicated(task);
     }
 
-    /** Returns the nodes on whose replicas the acknowledgements rely. */
-    List<NodeId> standbys() {
-        return replicator.standbys();
-    }
-
     String backlog() {
         return isConnected() ? progress.backlog(services.federation.nanos()) : "";
     }

@@ -403,7 +403,7 @@ public final class OutboundLinks implements FederationGateway {
     }
 
     @Override
-    public void returned(ByteBuf frame, Duration age, boolean predatesOwnLoss, Predicate<Stanza> isFenced) {
+    public void returned(ByteBuf frame, Duration age, Predicate<Stanza> isFenced) {
         if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
             return; // A new standby gets the whole queue anyway, and a request for confirmation is repeated.
         }
@@ -411,7 +411,7 @@ public final class OutboundLinks implements FederationGateway {
         if (isFenced.test(stanza.stanza())) {
             return;
         }
-        Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza, age, predatesOwnLoss);
+        Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza, age);
         if (federation.loop().inEventLoop() && !closed) {
             task.run();
         } else {

@@ -43,10 +43,6 @@ final class QueueReplicator {
         this.queue = queue;
     }
 
-    List<NodeId> standbys() {
-        return standbys;
-    }
-
     boolean hasReplica() {
         return !replicas.isEmpty();
     }

@@ -53,7 +53,7 @@ final class InboundJournalWriter {
     }
 
     boolean isFull() {
-        return journal.isFull();
+        return journal.isFull(false);
     }
 
     /** Returns whether other nodes get the journal, and not only the handled count. */

@@ -24,7 +24,6 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
-import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
@@ -289,13 +288,11 @@ public final class RoomCommitter {
             return NOTHING;
         }
 
-        written.whenComplete((outcome, failed) -> sender.onLoop(() -> {
+        written.whenComplete((outcome, failed) -> {
             if (failed != null) {
-                onMessageFailed(stanza, sender, position, failed);
-            } else {
-                sender.onMessageCommitted(ArchiveDeduplicationTable.ROOMS, position.sequenceNumber(), outcome);
+                sender.onLoop(() -> onMessageFailed(stanza, sender, position, failed));
             }
-        }));
+        });
         return written;
     }
 
@@ -303,16 +300,12 @@ public final class RoomCommitter {
         RoomException error = failure instanceof RoomException refused
                 ? refused
                 : new RoomException(CommitFailureStanzaErrors.error(failure, "the cluster did not answer; try again"));
-        boolean willResend = sender.willResend();
-        Runnable refuse = () -> router.refuse(
-                stanza,
-                qualified(error, willResend || position.mayBeResent()).error(),
-                position.sequenceId(),
-                position.sequenceNumber());
-        if (willResend) {
-            sender.leaveToResend(ArchiveDeduplicationTable.ROOMS, position.sequenceNumber(), refuse);
-        } else {
-            refuse.run();
+        if (!sender.willResend()) {
+            router.refuse(
+                    stanza,
+                    qualified(error, position.mayBeResent()).error(),
+                    position.sequenceId(),
+                    position.sequenceNumber());
         }
     }
 

@@ -31,7 +31,6 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
-import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
@@ -144,14 +143,12 @@ final class RoomMessageHandler {
         }
         HistoryEntry entry =
                 new HistoryEntry(event, sender.jid().toString(), room.config().nonAnonymous(), null);
-        if (store.archive().isEnabled(live) && ArchiveRules.isArchivable(message.content())) {
+        boolean isArchived = store.archive().isEnabled(live) && ArchiveRules.isArchivable(message.content());
+        if (isArchived) {
             entry = store.archive().add(change, live, entry, principal);
-            if (resumable && RoomArchive.isAtomic(entry)) {
-                ArchiveDeduplicationTable.requireNew(
-                        change, sender.jid(), sender.peerSession(), ArchiveDeduplicationTable.ROOMS, number);
-            }
-        } else if (ConnectorSessions.isSession(session)) {
-            // Two nodes may commit a connector's message at once, and must agree on whether it was refused.
+        }
+        if (resumable && (!isArchived || RoomArchive.isAtomic(entry))) {
+            // Two nodes may commit the message, and must agree on whether it is in the log.
             ArchiveDeduplicationTable.requireNew(
                     change, sender.jid(), sender.peerSession(), ArchiveDeduplicationTable.ROOMS, number);
         }

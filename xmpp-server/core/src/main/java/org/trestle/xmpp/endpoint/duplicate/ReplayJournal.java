@@ -1,0 +1,224 @@
+package org.trestle.xmpp.endpoint.duplicate;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaCodec;
+
+/**
+ * The stanzas that a session has received and that may not be settled yet. The session's next node replays them with their
+ * sequence numbers, and reports them all as handled. A client therefore never resends a stanza that may have had an effect, and
+ * nothing depends on which stanzas it resends. This class is not thread-safe.
+ *
+ * <p>A stanza is <em>owed</em> if the client was told that it is handled, although it still waits for a component. It must then be
+ * delivered even if the session ends.
+ */
+public final class ReplayJournal implements SessionJournal {
+    private static final long MAX_BYTES = 1 << 20;
+    private static final long MAX_SERVICE_BYTES = 8 << 20;
+    private static final int ENTRY_OVERHEAD_BYTES = 48;
+    private static final byte[] NO_STANZA = new byte[0];
+
+    /** A move skips this many numbers, which the previous node may have used while it had no standby. */
+    private static final int SKIPPED_NUMBERS = 1 << 12;
+
+    /** One position of the stream. */
+    public static final class Entry {
+        private final int position;
+        private final int number;
+        private final byte[] encoded;
+
+        private Entry(int position, int number, byte[] encoded) {
+            this.position = position;
+            this.number = number;
+            this.encoded = encoded;
+        }
+
+        public int number() {
+            return number;
+        }
+
+        /** Returns null if nothing is left to do at this position. */
+        public @Nullable Stanza stanza() {
+            return encoded.length == 0 ? null : decode(encoded);
+        }
+
+        private void write(ByteBuf out) {
+            writeBytes(out.writeInt(position).writeInt(number), encoded);
+        }
+    }
+
+    private Deque<Entry> entries = new ArrayDeque<>(0);
+
+    /** The owed stanzas as they were routed, by the numbers of their entries. */
+    private Map<Integer, byte[]> owed = Map.of();
+
+    /** The difference between the number of a new stanza and its position. */
+    private int offset;
+
+    private long bytes;
+
+    /** @param offset the difference between the number of the next stanza and its position */
+    public ReplayJournal(int offset) {
+        this.offset = offset;
+    }
+
+    @Override
+    public int newNumberAt(int position) {
+        return position + offset == 0 ? 1 : position + offset;
+    }
+
+    /** @param stanza null if the stream has answered the stanza by itself */
+    public void add(@Nullable Stanza stanza, int position) {
+        append(new Entry(position, newNumberAt(position), stanza == null ? NO_STANZA : encode(stanza)));
+    }
+
+    private void append(Entry entry) {
+        entries.add(entry);
+        bytes += ENTRY_OVERHEAD_BYTES + entry.encoded.length;
+    }
+
+    /** Returns the entries in their order. Their positions are consecutive. */
+    public List<Entry> entries() {
+        return List.copyOf(entries);
+    }
+
+    @Override
+    public void acknowledge(int position) {
+        while (!entries.isEmpty() && entries.element().position - position <= 0) {
+            Entry settled = entries.remove();
+            byte[] routed = owed.isEmpty() ? null : owed.remove(settled.number);
+            bytes -= ENTRY_OVERHEAD_BYTES + settled.encoded.length + (routed == null ? 0 : routed.length);
+            if (entries.isEmpty()) {
+                entries = new ArrayDeque<>(0); // A deque never frees the array of a burst.
+                owed = Map.of();
+                bytes = 0;
+            }
+        }
+    }
+
+    /**
+     * Adds the one message that the log may have accepted before the standby. Returns false if the log has an even later one.
+     * The session's node has then continued without its standby, and nobody knows which stanzas have had an effect.
+     *
+     * @param settled the position up to which stanzas are settled
+     * @param committed the number of the session's last message in the log, or 0 if there is none
+     */
+    public boolean reconcileWithLog(int settled, int committed) {
+        acknowledge(settled);
+        int next = (entries.isEmpty() ? settled : entries.getLast().position) + 1;
+        if (committed == newNumberAt(next)) {
+            add(null, next);
+        }
+        return committed == 0 || committed - newNumberAt(next) <= 0;
+    }
+
+    @Override
+    public void continueAfter(int position) {
+        acknowledge(position);
+        offset += SKIPPED_NUMBERS;
+    }
+
+    /** Marks a stanza as owed. Returns false if it is already. */
+    public boolean owe(int number, Stanza routed) {
+        return !owed.containsKey(number) && putOwed(number, encode(routed));
+    }
+
+    private boolean putOwed(int number, byte[] routed) {
+        owed = owed.isEmpty() ? new HashMap<>() : owed;
+        boolean isNew = !entries.isEmpty() && owed.putIfAbsent(number, routed) == null;
+        bytes += isNew ? routed.length : 0;
+        return isNew;
+    }
+
+    public boolean hasOwed() {
+        return !owed.isEmpty();
+    }
+
+    /** Passes on the owed stanzas behind a position, in their order and with their numbers. */
+    public void forEachOwedAfter(int position, ObjIntConsumer<Stanza> consumer) {
+        if (hasOwed()) {
+            for (Entry entry : entries()) {
+                byte[] routed = owed.get(entry.number);
+                if (routed != null && entry.position - position > 0) {
+                    consumer.accept(decode(routed), entry.number);
+                }
+            }
+        }
+    }
+
+    @Override
+    public boolean isFull(boolean isService) {
+        return bytes >= (isService ? MAX_SERVICE_BYTES : MAX_BYTES);
+    }
+
+    @Override
+    public long footprint() {
+        return bytes;
+    }
+
+    @Override
+    public void writeAdded(ByteBuf out) {
+        entries.getLast().write(out);
+    }
+
+    @Override
+    public void applyAdded(ByteBuf in) {
+        append(new Entry(in.readInt(), in.readInt(), readBytes(in)));
+    }
+
+    /** Encodes the effect of {@link #owe}, which {@link #applyOwed} repeats on a replica. */
+    public void writeOwed(ByteBuf out, int number) {
+        writeBytes(out.writeInt(number), owed.getOrDefault(number, NO_STANZA));
+    }
+
+    public void applyOwed(ByteBuf in) {
+        putOwed(in.readInt(), readBytes(in));
+    }
+
+    @Override
+    public void write(ByteBuf out) {
+        StanzaCodec.number(out.writeInt(offset), entries.size());
+        entries.forEach(each -> each.write(out));
+        StanzaCodec.number(out, owed.size());
+        owed.keySet().forEach(number -> writeOwed(out, number));
+    }
+
+    public static ReplayJournal read(ByteBuf in) {
+        ReplayJournal journal = new ReplayJournal(in.readInt());
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            journal.applyAdded(in);
+        }
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            journal.applyOwed(in);
+        }
+        return journal;
+    }
+
+    private static byte[] encode(Stanza stanza) {
+        ByteBuf out = Unpooled.buffer(stanza.payload().length + 192);
+        StanzaCodec.write(out, stanza);
+        return ByteBufUtil.getBytes(out);
+    }
+
+    private static Stanza decode(byte[] encoded) {
+        return StanzaCodec.read(Unpooled.wrappedBuffer(encoded));
+    }
+
+    private static void writeBytes(ByteBuf out, byte[] encoded) {
+        StanzaCodec.number(out, encoded.length);
+        out.writeBytes(encoded);
+    }
+
+    private static byte[] readBytes(ByteBuf in) {
+        return ByteBufUtil.getBytes(in.readSlice(Math.toIntExact(StanzaCodec.number(in))));
+    }
+}

@@ -1,0 +1,90 @@
+package org.trestle.xmpp.sm;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
+
+/**
+ * Waits until {@code <resumed/>} may count every stanza that a detached session has received. Each of them must be settled, or
+ * certain to be even if the session ends and its node fails. The wait never lasts until a recipient returns:
+ *
+ * <ul>
+ *   <li>A recipient's session that waits on its standby is adopted, and then takes its stanzas.
+ *   <li>A stanza that waits for a component becomes {@linkplain ReplayJournal owed}.
+ * </ul>
+ *
+ * <p>Confined to the session's event loop.
+ */
+final class PendingResumption {
+    /** A recipient that is resuming at the same time usually needs less than this, and then moves only once. */
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+
+    private final ResumableStream stream;
+    private final ClientSession session;
+    private final FailoverRouting router;
+    private final BooleanSupplier isWanted;
+    private final CompletableFuture<Boolean> result = new CompletableFuture<>();
+
+    /** @param isWanted whether the client still waits for the result */
+    PendingResumption(ResumableStream stream, FailoverRouting router, BooleanSupplier isWanted) {
+        this.stream = stream;
+        this.session = stream.session();
+        this.router = router;
+        this.isWanted = isWanted;
+    }
+
+    /** Completes with true when the resumption must be examined again, or with false if a session without a replayed journal takes too long. */
+    CompletionStage<Boolean> start() {
+        InboundAckTracker inbound = stream.inbound();
+        StreamManagementReplication replication = stream.replication();
+        if (inbound.mayReportAll()) {
+            replication.whenReplicated(() -> result.complete(true));
+        } else if (inbound.journal() instanceof ReplayJournal journal) {
+            inbound.awaitEarlierCommits().thenRun(() -> replication.whenPassedOn(() -> promise(journal)));
+        } else {
+            return inbound.awaitSettled(session.context().timers());
+        }
+        scheduleCheck();
+        return result;
+    }
+
+    private void promise(ReplayJournal journal) {
+        if (result.isDone() || isObsolete()) {
+            result.complete(true);
+            return;
+        }
+        router.forEachWaitingForComponent(session.id(), (routed, number) -> {
+            if (journal.owe(number, routed)) {
+                stream.replication().replicateOwed(journal, number);
+            }
+        });
+        int count = stream.inbound().handled();
+        stream.replication().whenReplicated(() -> {
+            if (!session.isSuperseded()) {
+                stream.inbound().mayReport(count);
+            }
+            result.complete(true);
+        });
+    }
+
+    private boolean isObsolete() {
+        return !isWanted.getAsBoolean() || session.isClosed() || session.isSuperseded();
+    }
+
+    private void scheduleCheck() {
+        session.context().timers().after(CHECK_INTERVAL, () -> session.onLoop(this::check));
+    }
+
+    private void check() {
+        if (isObsolete()) {
+            result.complete(true);
+        } else if (!result.isDone()) {
+            router.waitingRecipientsOf(session).forEach(stream.replication()::adoptRecipient);
+            scheduleCheck();
+        }
+    }
+}
