@@ -1,4 +1,4 @@
-// Sends each line of its input as a message with xmpp.js or Strophe.js. LineSender.java describes the arguments and the output.
+// Sends each line of its input as a message with xmpp.js, Strophe.js or StanzaJS. LineSender.java describes the arguments and the output.
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -74,7 +74,36 @@ async function stropheJs() {
   };
 }
 
-const sender = await (library === "xmpp.js" ? xmppJs() : stropheJs());
+/** @returns {Promise<Sender>} */
+async function stanzaJs() {
+  const { createClient } = await import("stanza");
+  /** @param {string} address */
+  const transports = (address) => ({ websocket: `wss://${address}/xmpp-websocket`, bosh: false });
+  const client = createClient({ jid, password, transports: transports(server) });
+  let isStopping = false;
+  let reconnection;
+  client.on("session:started", () => connected("online"));
+  client.on("stream:management:resumed", () => connected("resumed"));
+  client.on("message", (message) => console.log(`received ${message.body}`));
+  client.on("disconnected", () => {
+    isOnline = false;
+    clearTimeout(reconnection);
+    if (!isStopping) reconnection = setTimeout(() => client.connect({ transports: transports(fallback ?? server) }), 1000);
+  });
+  // After a write to a closing socket, the library does not report the disconnection, with any server.
+  setInterval(() => isOnline && client.transport?.destroyed && client.transport.disconnect(false), 200).unref();
+  process.on("unhandledRejection", (error) => console.log(`error ${error}`));
+  client.connect();
+  return {
+    send: (body) => client.sendMessage({ to: recipient, type, body }),
+    async stop() {
+      isStopping = true;
+      await client.disconnect();
+    },
+  };
+}
+
+const sender = await { "xmpp.js": xmppJs, "Strophe.js": stropheJs, StanzaJS: stanzaJs }[library]();
 
 /**
  * Returns whether the library has accepted the message. xmpp.js refuses one whose write fails, and leaves it to the program.

@@ -1,7 +1,6 @@
 package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -80,11 +79,8 @@ final class ClientLibrariesIT {
     @Test
     @Timeout(900)
     void nothingIsLost() throws Throwable {
-        Programs.need("prosody", "prosodyctl", "openssl", "go-sendxmpp", "node", "nft");
-        Programs.needPythonModule("slixmpp");
-        assumeTrue(
-                Files.isDirectory(LineSender.SCRIPTS.resolve("javascript/node_modules/@xmldom")),
-                "skipped: @xmldom/xmldom is not installed (npm ci in deploy/system-tests/src/test/javascript)");
+        Programs.need("prosody", "prosodyctl", "openssl", "nft");
+        LineSender.prepare(directory);
         sendBatchesToProsody();
         startCluster();
         sendBatchesToCluster();

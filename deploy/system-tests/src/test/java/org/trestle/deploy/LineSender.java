@@ -1,6 +1,7 @@
 package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,12 +21,17 @@ import java.util.concurrent.TimeUnit;
 final class LineSender implements AutoCloseable {
     static final String PASSWORD = "the password of all senders";
     static final Path SCRIPTS = Path.of("system-tests/src/test").toAbsolutePath();
+    private static final String COMPILED = "line_sender";
 
     enum Library {
         SMACK("Smack"),
         SLIXMPP("slixmpp"),
         XMPP_JS("xmpp.js"),
         STROPHE_JS("Strophe.js"),
+        STANZA_JS("StanzaJS"),
+        AIOXMPP("aioxmpp"),
+        NBXMPP("nbxmpp"),
+        LIBSTROPHE("libstrophe"),
         GO_SENDXMPP("go-sendxmpp");
 
         final String title;
@@ -45,7 +51,7 @@ final class LineSender implements AutoCloseable {
         }
 
         String addressFor(Library library) {
-            return host + ":" + (library == Library.STROPHE_JS ? webPort : clientPort);
+            return host + ":" + (library == Library.STROPHE_JS || library == Library.STANZA_JS ? webPort : clientPort);
         }
     }
 
@@ -70,6 +76,24 @@ final class LineSender implements AutoCloseable {
         this.input = process.outputWriter(StandardCharsets.UTF_8);
     }
 
+    /** Skips the test if a library is missing, and compiles the C++ program into this directory. */
+    static void prepare(Path directory) throws IOException, InterruptedException {
+        Programs.need("go-sendxmpp", "node", "g++");
+        for (String module : List.of("slixmpp", "aioxmpp", "nbxmpp")) {
+            Programs.needPythonModule(module);
+        }
+        assumeTrue(Files.exists(Path.of("/usr/include/strophe.h")), "skipped: libstrophe-dev is not installed");
+        assumeTrue(
+                Files.isDirectory(SCRIPTS.resolve("javascript/node_modules/stanza")),
+                "skipped: stanza is not installed (npm ci in deploy/system-tests/src/test/javascript)");
+        Shell.run(
+                "g++",
+                SCRIPTS + "/cpp/line_sender.cpp",
+                "-o",
+                directory.resolve(COMPILED).toString(),
+                "-lstrophe");
+    }
+
     private List<String> command(String recipient, List<Server> servers) {
         List<String> command = new ArrayList<>(
                 switch (library) {
@@ -82,7 +106,11 @@ final class LineSender implements AutoCloseable {
                                 System.getProperty("java.class.path"),
                                 SmackLineSender.class.getName());
                     case SLIXMPP -> List.of(Programs.PYTHON, SCRIPTS + "/python/line_sender.py");
-                    case XMPP_JS, STROPHE_JS -> List.of("node", SCRIPTS + "/javascript/line-sender.mjs", library.title);
+                    case AIOXMPP -> List.of(Programs.PYTHON, SCRIPTS + "/python/line_sender_aioxmpp.py");
+                    case NBXMPP -> List.of(Programs.PYTHON, SCRIPTS + "/python/line_sender_nbxmpp.py");
+                    case LIBSTROPHE -> List.of(log.resolveSibling(COMPILED).toString());
+                    case XMPP_JS, STROPHE_JS, STANZA_JS ->
+                        List.of("node", SCRIPTS + "/javascript/line-sender.mjs", library.title);
                     case GO_SENDXMPP ->
                         List.of(
                                 "go-sendxmpp",
