@@ -88,7 +88,8 @@ async function stanzaJs() {
   client.on("disconnected", () => {
     isOnline = false;
     clearTimeout(reconnection);
-    if (!isStopping) reconnection = setTimeout(() => client.connect({ transports: transports(fallback ?? server) }), 1000);
+    client.updateConfig({ transports: transports(fallback ?? server) });
+    if (!isStopping) reconnection = setTimeout(() => client.connect(), 1000);
   });
   // After a write to a closing socket, the library does not report the disconnection, with any server.
   setInterval(() => isOnline && client.transport?.destroyed && client.transport.disconnect(false), 200).unref();

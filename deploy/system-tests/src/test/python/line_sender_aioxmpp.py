@@ -24,6 +24,7 @@ async def main(jid: str, recipient: str, server: str, fallback: str | None = Non
 
     client.on_stream_established.connect(started)
     client.on_stream_resumed.connect(lambda: print("resumed", flush=True))
+    client.on_failure.connect(lambda error: print("error", repr(error), flush=True))
     client.summon(aioxmpp.dispatcher.SimpleMessageDispatcher).register_callback(
         None, None, lambda message: print("received", message.body.any(), flush=True)
     )
@@ -34,6 +35,9 @@ async def main(jid: str, recipient: str, server: str, fallback: str | None = Non
         while line := await asyncio.to_thread(sys.stdin.readline):
             message = aioxmpp.Message(aioxmpp.MessageType.CHAT, to=aioxmpp.JID.fromstr(recipient))
             message.body[None] = line.strip()
+            # The library gives up if it writes before it has handled the end of its connection, which takes several iterations.
+            for _ in range(5):
+                await asyncio.sleep(0)
             last = client.enqueue(message)
         if last:
             await last

@@ -18,6 +18,9 @@ def main(jid: str, recipient: str, server: str, fallback: str | None = None) -> 
 
     def connect(address: str) -> None:
         client.set_custom_host(address, ConnectionProtocol.TCP, ConnectionType.START_TLS)
+        if client._current_address:
+            # A reconnection ignores the custom host, and the library has no public way to change its address.
+            client._current_address = client._current_address._replace(host=address)
         client.connect()
 
     def send(*lines: str) -> None:

@@ -290,7 +290,9 @@ final class ClientLibrariesIT {
         Supplier<String> what = () ->
                 numbers.get().size() + " of " + sender.sent() + " " + direction + " messages have arrived: " + sender;
         Await.untilTrue(Await.TIMEOUT, what, () -> numbers.get().contains(sender.sent() - 1));
-        List<Integer> actual = numbers.get();
+        List<Integer> actual = sender.library.keepsOrder()
+                ? numbers.get()
+                : numbers.get().stream().sorted().toList();
         List<Integer> abandoned = sender.numbers("abandoned");
         assertEquals(
                 IntStream.range(0, sender.sent())

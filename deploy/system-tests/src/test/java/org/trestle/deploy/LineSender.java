@@ -40,6 +40,11 @@ final class LineSender implements AutoCloseable {
             this.title = title;
         }
 
+        /** aioxmpp resends its newest stanza first. */
+        boolean keepsOrder() {
+            return this != AIOXMPP;
+        }
+
         boolean resumes() {
             return this != GO_SENDXMPP;
         }
