@@ -1,7 +1,6 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
@@ -13,6 +12,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Exceeding what a node remembers of presence and rosters causes a resynchronization or an error. */
@@ -31,7 +31,10 @@ final class PresenceOverflowTest extends PictureFixture {
             }
         }
         Peer fresh = new Peer(cluster.loop(), alice.jid.bare());
-        assertInstanceOf(ResumeResult.Failed.class, alice.resume(cluster.node(2), fresh, id, count));
+        // The session ends when it is restored, which may precede the answer to the resumption.
+        if (!(alice.resume(cluster.node(2), fresh, id, count) instanceof ResumeResult.Failed)) {
+            assertEquals(StreamError.Condition.RESET, fresh.ended().condition());
+        }
     }
 
     @Test
