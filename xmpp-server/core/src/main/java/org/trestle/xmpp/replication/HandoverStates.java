@@ -83,7 +83,10 @@ final class HandoverStates {
         return ByteBufUtil.getBytes(out);
     }
 
-    /** Provides the state of a local session, and closes it. It waits for nothing, because the journal has what is unsettled. Runs on the session's event loop. */
+    /**
+     * Provides the state of a local session, and closes it. It waits for nothing, because the journal has what is unsettled.
+     * Runs on the session's event loop.
+     */
     void provide(String moveId, ClientSession session, int committed) {
         session.setCsiQueue(null); // A resumed stream is active, so the deferred presence joins the queue.
         if (session.isClosed()) {

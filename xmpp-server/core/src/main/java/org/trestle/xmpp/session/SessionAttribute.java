@@ -1,6 +1,5 @@
 package org.trestle.xmpp.session;
 
-import java.util.Collection;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -61,11 +60,6 @@ public final class SessionAttribute<T> {
                 defaultValue,
                 entry -> parse.apply(entry.substring(name.length() + 1)),
                 value -> name + SEPARATOR + format.apply(value));
-    }
-
-    /** Returns whether the encoded attributes of a session include this flag. */
-    public boolean isSetIn(Collection<String> entries) {
-        return entries.contains(name);
     }
 
     String name() {
