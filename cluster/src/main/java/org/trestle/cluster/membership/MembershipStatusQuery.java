@@ -23,6 +23,11 @@ public final class MembershipStatusQuery {
 
     /** Returns the response of the first member that answers, or null if none does. */
     public CompletionStage<@Nullable MembershipStatus> query() {
+        return CompletableFuture.completedFuture(null).thenComposeAsync(now -> queryListedMembers(), host.files());
+    }
+
+    /** Blocks while it reads the list of members. */
+    private CompletionStage<@Nullable MembershipStatus> queryListedMembers() {
         List<AdmissionProtocol.Member> members = new ArrayList<>();
         try {
             members.addAll(MemberListFile.read(new ClusterDataDirectorySwitcher(host.data()).current));
