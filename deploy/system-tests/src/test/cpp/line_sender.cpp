@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <string>
 
 namespace {
@@ -49,6 +50,14 @@ void sendInput(xmpp_conn_t *connection, const char *recipient) {
   }
 }
 
+// The library keeps a stanza for a resumption only after it has written it.
+void reportUnwritten(xmpp_conn_t *connection) {
+  while (char *stanza = xmpp_conn_send_queue_drop_element(connection, XMPP_QUEUE_OLDEST)) {
+    if (const char *body = std::strstr(stanza, "<body>")) std::printf("abandoned %d\n", std::atoi(body + std::strlen("<body>")));
+    xmpp_free(context, stanza);
+  }
+}
+
 }  // namespace
 
 int main(int count, char **arguments) {
@@ -74,6 +83,7 @@ int main(int count, char **arguments) {
       sendInput(connection, arguments[2]);
     }
     if (isStopping) return 0;
+    reportUnwritten(connection);
     state = xmpp_conn_get_sm_state(connection);
     xmpp_conn_release(connection);
     sleep(1);
