@@ -15,6 +15,7 @@ xmpp_ctx_t *context;
 bool isOnline = false;
 bool hasEnded = false;
 bool hasResumed = false;
+bool isCounting = false;
 bool isStopping = false;
 
 int onMessage(xmpp_conn_t *, xmpp_stanza_t *message, void *) {
@@ -30,14 +31,15 @@ void onEvent(xmpp_conn_t *, xmpp_conn_event_t event, int, xmpp_stream_error_t *,
   if (isOnline) std::puts(hasResumed ? "resumed" : "online");
 }
 
-// Only the library's log shows whether it has resumed.
+// Only the library's log shows whether it has resumed. It reports the connection before <enabled/>, and counts only later stanzas.
 void onLog(void *, xmpp_log_level_t, const char *, const char *text) {
+  isCounting |= std::strstr(text, "<enabled") != nullptr;
   hasResumed |= std::string(text).find("<resumed") != std::string::npos;
 }
 
 void sendInput(xmpp_conn_t *connection, const char *recipient) {
   char line[200];
-  for (pollfd input{0, POLLIN, 0}; isOnline && !isStopping && poll(&input, 1, 0) > 0;) {
+  for (pollfd input{0, POLLIN, 0}; isOnline && isCounting && !isStopping && poll(&input, 1, 0) > 0;) {
     if (std::scanf("%199[^\n]%*c", line) != 1) {
       isStopping = true;
       xmpp_disconnect(connection);
