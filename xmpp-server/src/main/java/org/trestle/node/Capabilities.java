@@ -58,6 +58,7 @@ import org.trestle.migration.MigrationCommands;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.schedule.BackupScheduleCapability;
 import org.trestle.operations.bridges.BridgeInstanceCommands;
+import org.trestle.operations.bridges.BridgePoolCommands;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.clock.ClockCommands;
@@ -141,6 +142,10 @@ public final class Capabilities {
                             node.callBridges(),
                             node.timers(),
                             core.monitoring.timeline::bridgeFailovers)),
+            subsystem(
+                    BridgePoolCommands::definitions,
+                    (node, core) ->
+                            new BridgePoolCommands(node.cluster(), node.callBridges(), node.timers(), node.random())),
             capability(GatewayCapability.DECLARATION, (node, core) -> GatewayCapability.install(node)),
             subsystem(
                     ClusterCommands::definitions,

@@ -34,6 +34,7 @@ final class CoreLimits {
                     SessionBudgets.SESSION_REPLICAS,
                     SessionBudgets.ROUTING_QUEUES,
                     SessionBudgets.PRESENCE_TRACKING,
+                    SessionBudgets.CALL_PLACEMENTS,
                     FrameMemoryBudget.BUS_FRAMES,
                     WriteQuotas.STORE,
                     ReadAccounting.STORE_READS,

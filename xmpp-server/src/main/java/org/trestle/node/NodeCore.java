@@ -192,7 +192,8 @@ final class NodeCore {
 
     CallsCapability.Dependencies forCalls() {
         return new CallsCapability.Dependencies(
-                new CallLocator.LocalBridges(services.service::callBridges, services.service::sendIq),
+                new CallLocator.LocalBridges(
+                        services.service::callBridges, services.service::sendIq, services.service::mayReturn),
                 services.failoverHosts,
                 nodeList,
                 access.cleaner);

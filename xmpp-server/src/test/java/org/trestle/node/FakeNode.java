@@ -90,6 +90,7 @@ import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.bridges.BridgeInstanceCommands;
+import org.trestle.operations.bridges.BridgePoolCommands;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.acme.FakeAcme;
 import org.trestle.operations.certificates.usage.FakeCertificateUses;
@@ -494,6 +495,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 callBridges,
                 new FrozenTimers(),
                 FakeJournal.of(data, cluster(), new FrozenTimers())::bridgeFailovers));
+        fakes.add(new BridgePoolCommands(cluster(), callBridges, new FrozenTimers(), random));
         RestartMonitor restarts = new RestartMonitor(cluster(), new FrozenTimers());
         fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this, restarts, null));
         fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,6 +98,11 @@ public interface ClusterSessionDirectory {
 
     /** Returns the sessions that await resumption on this node. Scans the whole directory. */
     default List<Binding> waiting() {
+        return List.of();
+    }
+
+    /** Returns the sessions of the whole cluster that match a filter. Scans the whole directory. */
+    default List<Binding> matching(Predicate<Binding> filter) {
         return List.of();
     }
 

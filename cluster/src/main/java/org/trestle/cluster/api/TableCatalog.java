@@ -55,9 +55,13 @@ public final class TableCatalog {
                     Map.entry("callbridges", CONFIGURATION),
                     Map.entry("callbridge-grants", CONFIGURATION),
                     Map.entry("callbridge-handover", CONFIGURATION),
+                    Map.entry("callbridge-pools", CONFIGURATION),
+                    Map.entry("callbridge-drains", LIVE_STATE),
                     Map.entry("components", CONFIGURATION),
                     Map.entry("connector-leases", LIVE_STATE),
                     Map.entry("bridge-calls", LIVE_STATE),
+                    Map.entry("bridge-placements", LIVE_STATE),
+                    Map.entry("bridge-call-ids", LIVE_STATE),
 
                     // Tables of user accounts and their data.
                     Map.entry(".auth", CONFIGURATION),

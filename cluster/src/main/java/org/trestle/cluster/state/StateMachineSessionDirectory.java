@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -243,6 +244,11 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
         NodeId own = self.get();
         return state.sessions()
                 .bindings(binding -> binding.waiting() && binding.node().equals(own));
+    }
+
+    @Override
+    public List<Binding> matching(Predicate<Binding> filter) {
+        return state.sessions().bindings(filter);
     }
 
     @Override

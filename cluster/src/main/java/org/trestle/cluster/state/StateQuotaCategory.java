@@ -92,7 +92,8 @@ enum StateQuotaCategory {
      */
     static StateQuotaCategory of(String table) {
         return switch (table) {
-            case "rooms", "room-occupants", "room-events", "bridge-calls" -> ROOMS;
+            case "rooms", "room-occupants", "room-events", "bridge-calls", "bridge-placements", "bridge-call-ids" ->
+                ROOMS;
             case OFFLINE_CLAIMS -> MESSAGES;
             case "pubsub-nodes" -> BELONGINGS;
             case ARCHIVE_SENDERS, "connector-leases" -> SESSIONS;

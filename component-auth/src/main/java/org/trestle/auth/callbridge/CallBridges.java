@@ -67,6 +67,14 @@ public interface CallBridges {
 
     boolean hasHandover(String name);
 
+    /** Sets whether all instances of a call bridge are active, and share its calls. Fails if it does not exist. */
+    CompletionStage<Void> setPool(String name, boolean isPool);
+
+    boolean isPool(String name);
+
+    /** Returns whether any call bridge is a pool. Cheap enough to be called for every stanza. */
+    boolean hasPools();
+
     /** Returns all call bridges, ordered by name. */
     List<CallBridge> list();
 

@@ -136,11 +136,7 @@ public final class GatewayStore {
         }
         Gateway gateway = Gateway.of(key, secret);
         return commit(
-                Change.of()
-                        .put(TABLE, key, encode(gateway), Change.ABSENT)
-                        .delete(ReplicatedCallBridgeStore.TABLE, key, row.version())
-                        .delete(ReplicatedCallBridgeStore.GRANTS, key)
-                        .delete(ReplicatedCallBridgeStore.HANDOVER, key),
+                ReplicatedCallBridgeStore.deletion(tables, row).put(TABLE, key, encode(gateway), Change.ABSENT),
                 gateway);
     }
 

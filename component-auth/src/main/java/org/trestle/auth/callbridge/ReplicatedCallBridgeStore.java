@@ -37,8 +37,9 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedCallBridgeStore.class);
     static final String TABLE = "callbridges";
-    static final String GRANTS = "callbridge-grants";
-    static final String HANDOVER = "callbridge-handover";
+    private static final String GRANTS = "callbridge-grants";
+    private static final String HANDOVER = "callbridge-handover";
+    private static final String POOLS = "callbridge-pools";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int NAME_LIMIT = 63;
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]*[a-z0-9])?");
@@ -128,11 +129,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         if (row == null) {
             return missing(name);
         }
-        Change change = Change.of()
-                .delete(TABLE, key, row.version())
-                .delete(GRANTS, key)
-                .delete(HANDOVER, key)
-                .build();
+        Change change = deletion(tables, row).build();
         return DeletedAccountTombstones.commitDeletion(tables, change, List.of(key))
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.<Void>completedFuture(null)
@@ -140,6 +137,17 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
                                 ErrorCategory.BUSY,
                                 "call bridge " + key + " was changed by somebody else at the same moment; look with: "
                                         + "xmpp callbridge list"));
+    }
+
+    /** Returns the writes that delete a call bridge with its settings. */
+    static Change.Builder deletion(Tables tables, Row bridge) {
+        String name = bridge.key();
+        return Change.of()
+                .delete(TABLE, name, bridge.version())
+                .delete(GRANTS, name)
+                .delete(HANDOVER, name)
+                .delete(POOLS, name)
+                .add(new BridgeDrains(tables).deletionOf(name));
     }
 
     @Override
@@ -157,12 +165,34 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         return tables.get(HANDOVER, name) != null && tables.get(TABLE, name) != null;
     }
 
+    @Override
+    public CompletionStage<Void> setPool(String name, boolean isPool) {
+        // A pool drains its instances, and any other bridge is drained as a whole.
+        String key = name.toLowerCase(Locale.ROOT);
+        return isPool == isPool(key)
+                ? setFlag(POOLS, key, isPool)
+                : setFlag(POOLS, key, isPool, Change.of().add(new BridgeDrains(tables).deletionOf(key)));
+    }
+
+    @Override
+    public boolean isPool(String name) {
+        return tables.get(POOLS, name) != null && tables.get(TABLE, name) != null;
+    }
+
+    @Override
+    public boolean hasPools() {
+        return tables.size(POOLS) > 0;
+    }
+
     private CompletionStage<Void> setFlag(String table, String name, boolean isSet) {
+        return setFlag(table, name, isSet, Change.of());
+    }
+
+    private CompletionStage<Void> setFlag(String table, String name, boolean isSet, Change.Builder change) {
         String key = name.toLowerCase(Locale.ROOT);
         if (tables.get(TABLE, key) == null) {
             return missing(name);
         }
-        Change.Builder change = Change.of();
         return tables.commit(
                         (isSet ? change.put(table, key, FORMAT.write(out -> {})) : change.delete(table, key)).build())
                 .thenApply(done -> null);

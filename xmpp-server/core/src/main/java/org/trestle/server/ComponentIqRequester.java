@@ -60,7 +60,12 @@ final class ComponentIqRequester {
 
     /** Pings a peer (XEP-0199). The request bypasses the router, whose errors would look like the peer's answers. */
     CompletionStage<Iq> ping(Endpoint peer) {
-        return send(peer.address(), Iq.Type.GET, PING, request -> peer.onLoop(() -> peer.deliver(request, null)));
+        return sendDirectly(peer, Iq.Type.GET, PING);
+    }
+
+    /** Sends a request over one connection on this node. */
+    CompletionStage<Iq> sendDirectly(Endpoint peer, Iq.Type type, Element content) {
+        return send(peer.address(), type, content, request -> peer.onLoop(() -> peer.deliver(request, null)));
     }
 
     static boolean isOwnRequest(Stanza stanza) {

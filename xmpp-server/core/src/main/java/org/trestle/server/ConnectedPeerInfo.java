@@ -5,7 +5,9 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.session.ClientSession;
 
 /**
@@ -40,20 +42,23 @@ public record ConnectedPeerInfo(String jid, Role role, String address, boolean s
                 .anyMatch(attachment -> attachment.connection().equals(endpoint.id()));
     }
 
-    static ConnectedPeerInfo of(Endpoint endpoint, ClusterSessionDirectory directory) {
+    static ConnectedPeerInfo of(Endpoint endpoint, ClusterSessionDirectory directory, Pools pools) {
         return new ConnectedPeerInfo(
                 endpoint.address().toString(),
-                role(endpoint, directory),
+                role(endpoint, directory, pools),
                 endpoint.stream().peer().getHostString(),
                 endpoint.stream().secured(),
                 endpoint.since());
     }
 
-    private static Role role(Endpoint endpoint, ClusterSessionDirectory directory) {
+    private static Role role(Endpoint endpoint, ClusterSessionDirectory directory, Pools pools) {
         if (endpoint instanceof ClientSession session) {
             return session.isDetached() ? Role.AWAY : Role.SESSION;
         }
-        ComponentConnectionEntry active = directory.active(endpoint.address().domain());
+        String domain = endpoint.address().domain();
+        ComponentConnectionEntry active = pools.isPool(domain) && ConnectorSessions.isSession(endpoint.sessionId())
+                ? pools.connectionOf(endpoint.sessionId())
+                : directory.active(domain);
         return active != null && active.connection().equals(endpoint.id()) ? Role.ACTIVE : Role.STAND_BY;
     }
 }

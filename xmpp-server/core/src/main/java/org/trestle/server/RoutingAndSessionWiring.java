@@ -27,6 +27,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ComponentNames;
@@ -59,9 +60,15 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.handover.GuestReadmitter;
 import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.pool.CallPlacer;
+import org.trestle.xmpp.pool.InstanceRequests;
+import org.trestle.xmpp.pool.PoolAdmission;
+import org.trestle.xmpp.pool.PoolMaintainer;
+import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.replication.FailoverCoordinator;
 import org.trestle.xmpp.replication.SessionReplicator;
 import org.trestle.xmpp.route.RouteHooks;
@@ -120,6 +127,10 @@ final class RoutingAndSessionWiring {
     private final SessionMemoryBudgets memory;
     private final Router router;
     private final BridgeHandover handover;
+    private final Pools pools;
+    private final CallPlacer placer;
+    private final PoolMaintainer poolMaintainer;
+    private final PoolAdmission poolAdmission;
     private final EndpointContext context;
     private final SessionReplicator replicator;
     private final FailoverCoordinator failover;
@@ -192,7 +203,10 @@ final class RoutingAndSessionWiring {
                 features::isInfrastructure,
                 features::groupOfGuest);
         memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, priorities, dependencies.registry());
-        handover = new BridgeHandover(cluster, leases, endpoints, names::hasHandover, timers, dependencies.registry());
+        pools = new Pools(cluster, leases, names::isPool, timers);
+        handover = new BridgeHandover(pools, endpoints, names::hasHandover, timers, dependencies.registry());
+        placer = new CallPlacer(pools, dependencies.registry());
+        PoolRouter poolRouter = new PoolRouter(pools, placer, handover, priorities);
         features.iqResponses(
                 GuestReadmitter.ID_PREFIX,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
@@ -204,6 +218,7 @@ final class RoutingAndSessionWiring {
                         endpoints,
                         delivery,
                         handover,
+                        poolRouter,
                         dependencies.limits(),
                         priorities,
                         memory,
@@ -228,6 +243,9 @@ final class RoutingAndSessionWiring {
         requests = new ComponentIqRequester(router, domains, timers);
         features.iqResponses(
                 ComponentIqRequester.PREFIX, AccessRule.REGISTERED.costing(RequestCost.MEMORY), requests::onResponse);
+        InstanceRequests instanceRequests = new InstanceRequests(pools, endpoints, requests::sendDirectly);
+        poolAdmission = new PoolAdmission(pools, placer, instanceRequests);
+        poolMaintainer = new PoolMaintainer(pools, placer, handover, instanceRequests, dependencies.registry());
         context = new EndpointContext(
                 cluster::self,
                 router,
@@ -282,7 +300,8 @@ final class RoutingAndSessionWiring {
                 context,
                 router.componentDelivery(),
                 connectors,
-                leases,
+                pools,
+                poolRouter,
                 finalInput,
                 features.privileges()::connected);
         cluster.rpc()
@@ -427,6 +446,8 @@ final class RoutingAndSessionWiring {
             if (cluster.serving() && cluster.hasValidLease()) {
                 connectors.tick();
                 leaseMonitor.tick();
+                handover.tick();
+                poolMaintainer.tick();
             }
             tickTimer = timers.after(TICK, this::tick);
         }
@@ -487,6 +508,18 @@ final class RoutingAndSessionWiring {
         return requests;
     }
 
+    /** Sends the server's request to a call bridge. In a pool, the instance that has the named call gets it. */
+    CompletionStage<Iq> ask(DomainJid bridge, Element content) {
+        return pools.isPool(bridge.domain()) && PoolAdmission.isAdmission(content)
+                ? poolAdmission.ask(bridge.domain(), content)
+                : requests.ask(bridge, content);
+    }
+
+    /** Returns whether a call bridge that has no connection may still continue its calls. */
+    boolean mayReturn(String domain) {
+        return router.componentDelivery().mayReconnect(domain) || handover.isHandingOver(domain);
+    }
+
     /** Returns the components whose active connection is on this node. */
     List<DomainJid> activeLocalCallBridges() {
         return connected.get().stream()
@@ -503,7 +536,7 @@ final class RoutingAndSessionWiring {
     Stream<ConnectedPeerInfo> online() {
         return endpoints.all().stream()
                 .filter(endpoint -> ConnectedPeerInfo.isInDirectory(endpoint, directory))
-                .map(endpoint -> ConnectedPeerInfo.of(endpoint, directory));
+                .map(endpoint -> ConnectedPeerInfo.of(endpoint, directory, pools));
     }
 
     StreamDrainer drainer() {
@@ -534,6 +567,7 @@ final class RoutingAndSessionWiring {
         components.close();
         connectorEvents.forEach(ListenerRegistration::close);
         leaseMonitor.close();
+        poolMaintainer.close();
         StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, text);
         if (nodeStopping) {
             sessions.disconnectAll(error);
@@ -558,6 +592,7 @@ final class RoutingAndSessionWiring {
             failover.close();
         }
         handover.close();
+        placer.close();
         features.close(nodeStopping);
         guests.close();
         guestSessions.close();

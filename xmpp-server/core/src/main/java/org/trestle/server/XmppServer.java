@@ -322,7 +322,12 @@ public final class XmppServer {
      * sender. Completes with the result or error stanza, and fails on a timeout. Thread-safe.
      */
     public CompletionStage<Iq> ask(DomainJid component, Element content) {
-        return core.requests().ask(component, content);
+        return core.ask(component, content);
+    }
+
+    /** Returns whether a call bridge that has no connection may still continue its calls. Thread-safe. */
+    public boolean mayReturn(String bridge) {
+        return core.mayReturn(bridge);
     }
 
     /** Returns the addresses of the client ports. */

@@ -251,7 +251,7 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     private void admit(Peer guest) throws Exception {
         TestCluster.await(cluster.node(0).accounts.add(guest.jid.bare().toString(), "password", false));
         TestCluster.await(new AdmissionRequestStore(cluster.node(0))
-                .add(guest.jid.bare().toString(), BRIDGE, REQUEST, Long.MAX_VALUE));
+                .add(guest.jid.bare().toString(), Jid.of("call@" + BRIDGE), REQUEST, Long.MAX_VALUE));
     }
 
     private static Iq admissionIn(List<Stanza> stanzas) {

@@ -23,6 +23,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.Pairing;
+import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
@@ -133,7 +134,8 @@ final class ConnectorLeaseTest {
 
     @Test
     void aLostStandbyRaisesAnAlarmUntilItIsRetired() throws Exception {
-        MissingStandbyAlarms alarms = new MissingStandbyAlarms(leases, cluster.timers);
+        MissingStandbyAlarms alarms =
+                new MissingStandbyAlarms(Pools.of(node, node.callBridges, cluster.timers), cluster.timers);
         Peer active = instance("active", false);
         active.attach(node, SECRET);
         pass(60, active);

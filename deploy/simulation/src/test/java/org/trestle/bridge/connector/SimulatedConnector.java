@@ -54,7 +54,8 @@ public final class SimulatedConnector implements LocalComponents.Host {
                         List.of("promote"),
                         List.of("demote")),
                 null,
-                "");
+                "",
+                null);
         loop.runNow(() -> {
             components = new LocalComponents(() -> config, () -> environment, this);
             components.configure(config);

@@ -24,7 +24,9 @@ public final class Campaign {
 
     private static final Class<? extends Simulator> RUNNER = Boolean.getBoolean("trestle.instances")
             ? InstanceScenario.Runner.class
-            : Boolean.getBoolean("trestle.standbys") ? StandbyScenario.Runner.class : Scenario.Runner.class;
+            : Boolean.getBoolean("trestle.standbys")
+                    ? StandbyScenario.Runner.class
+                    : Boolean.getBoolean("trestle.pools") ? PoolScenario.Runner.class : Scenario.Runner.class;
 
     /** A campaign with this many seeds of all themes must reach every mechanism. */
     static final int MIN_SEEDS_FOR_MECHANISMS = 500;

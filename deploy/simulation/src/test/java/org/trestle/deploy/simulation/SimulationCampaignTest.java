@@ -73,6 +73,10 @@ class SimulationCampaignTest {
                 "NO_LEASE",
                 "NO_LEASE_FENCE",
                 "NO_LEASE_ERRORS",
+                "POOL_PLACES_TWICE",
+                "POOL_FORGETS_CALLS",
+                "POOL_NOT_FENCED",
+                "POOL_FORGETS_ASKER",
                 "STANDBY_NOT_CHECKED",
                 "UNREAD_MESSAGES_NOT_RETURNED"
             })

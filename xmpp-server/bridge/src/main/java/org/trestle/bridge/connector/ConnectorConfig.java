@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.bridge.link.KnownNodes;
 import org.trestle.bridge.link.NodeOptionsReader;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.DomainName;
@@ -28,6 +29,7 @@ import org.trestle.runtime.config.Options;
  * @param tls the certificate for STARTTLS; its files are null if it is self-signed
  * @param data the directory for generated files, or null for the default
  * @param site the site label; empty if the connector has none
+ * @param instance the name by which the cluster knows this connector, or null for the default
  */
 public record ConnectorConfig(
         KnownNodes.Configured nodes,
@@ -42,7 +44,8 @@ public record ConnectorConfig(
         Duration giveUpAfter,
         ProgramOptions program,
         @Nullable Path data,
-        String site) {
+        String site,
+        @Nullable String instance) {
     private static final String PREFIX = "trestle.connector.";
     private static final String SECRETS = "a list of names with their secrets, such as [\"cb1=SECRET\"]";
 
@@ -68,12 +71,21 @@ public record ConnectorConfig(
                 options.duration(PREFIX + "give-up-after", Duration.ofSeconds(10), Duration.ofHours(1)),
                 ProgramOptions.read(options),
                 options.pathOrNull(PREFIX + "data"),
-                options.site());
+                options.site(),
+                instance(options));
         if (config.program.controlled().stream().anyMatch(each -> config.secretOf(each) == null)) {
             throw options.invalid(
                     ProgramOptions.CONTROLLED, "the addresses of components that " + PREFIX + "secrets names");
         }
         return config;
+    }
+
+    private static @Nullable String instance(Options options) throws ConfigurationException {
+        String name = options.textOrNull(PREFIX + "instance");
+        if (name != null && !LeaseRequest.isName(name)) {
+            throw options.invalid(PREFIX + "instance", "a name of 1 to 64 letters, digits, hyphens and underscores");
+        }
+        return name;
     }
 
     private static List<InetAddress> listen(Options options) throws ConfigurationException {

@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,10 +48,8 @@ import org.trestle.bridge.link.NodeListFile;
 import org.trestle.bridge.link.ProgramPolicy;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SniKeyManager;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.config.ConfigurationException;
-import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.SelfSignedIdentityStore;
 import org.trestle.runtime.pki.TlsIdentityProvider;
@@ -74,7 +71,7 @@ public final class ConnectorService implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     private final Object lock = new Object();
-    private final String instance = newInstanceName();
+    private final InstanceName instance;
     private final Path data;
     private final Executor blocking = BoundedExecutors.create("connector-resolver", 4, 256);
     private final EventLoopGroup group;
@@ -98,19 +95,13 @@ public final class ConnectorService implements AutoCloseable {
         this.config = config;
         data = Objects.requireNonNullElse(config.data(), defaultData);
         tls = config.startTls() ? tlsContext(config, data) : null;
+        instance = InstanceName.of(config.instance(), data);
         nodes = NodeListFile.load(data.resolve(NODES_FILE), config.nodes(), blocking);
         group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("connector"), NioIoHandler.newFactory());
         loop = group.next();
         dialer = new NettyNodeDialer(loop, blocking, nodes);
         sockets = new ListeningSockets(loop);
-        components = new LocalComponents(() -> this.config, this::environment, new LinuxHost(instance));
-    }
-
-    /** Returns the host's name, with a suffix that tells several connectors on equally named hosts apart. */
-    private static String newInstanceName() {
-        String host = NodeConfig.hostName().replaceFirst("\\..*", "");
-        String suffix = "-" + HexFormat.of().toHexDigits((short) new SecureRandom().nextInt());
-        return LeaseRequest.isName(host + suffix) ? host + suffix : "connector" + suffix;
+        components = new LocalComponents(() -> this.config, this::environment, new LinuxHost(instance.text()));
     }
 
     private static SSLContext tlsContext(ConnectorConfig config, Path data) throws ConfigurationException {
@@ -137,7 +128,7 @@ public final class ConnectorService implements AutoCloseable {
     public void start() throws ConfigurationException {
         synchronized (lock) {
             try {
-                log.info("READY connector: {}; this instance is {}", listen(config), instance);
+                log.info("READY connector: {}; this instance is {}", listen(config), instance.text());
                 loop.execute(() -> components.configure(config));
             } catch (ConfigurationException unavailable) {
                 close();
@@ -219,7 +210,8 @@ public final class ConnectorService implements AutoCloseable {
     }
 
     private FailoverLink.Environment environment() {
-        return new FailoverLink.Environment(new SystemTimers(loop), dialer, nodes, config.giveUpAfter(), instance);
+        return new FailoverLink.Environment(
+                new SystemTimers(loop), dialer, nodes, config.giveUpAfter(), instance.text());
     }
 
     private LocalStream newComponentStream() {
@@ -283,6 +275,7 @@ public final class ConnectorService implements AutoCloseable {
                         STOP_TIMEOUT.toSeconds());
             }
             group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(STOP_TIMEOUT.toMillis());
+            instance.close();
         }
     }
 }

@@ -11,6 +11,7 @@ import org.trestle.base.time.Backoff;
 import org.trestle.bridge.link.ComponentLink;
 import org.trestle.bridge.link.ProgramPolicy;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
@@ -86,6 +87,7 @@ final class LocalComponentStream extends LocalStream {
     private boolean isFresh;
 
     private boolean hasLease;
+    private boolean isInPool;
     private long headerNanos;
 
     /** Whether the link has a message or a request that the program has sent without the lease. These must not arrive much later. */
@@ -200,6 +202,17 @@ final class LocalComponentStream extends LocalStream {
         phase = Phase.ANSWERED;
         write("<handshake/>");
         startMonitor(Objects.requireNonNull(domain), policy());
+        if (isInPool) {
+            checkProgramAtOnce();
+        }
+    }
+
+    @Override
+    public void inPool(PingHabit pings) {
+        isInPool = true;
+        if (pings != PingHabit.IGNORES) {
+            policy().expect(pings);
+        }
     }
 
     @Override

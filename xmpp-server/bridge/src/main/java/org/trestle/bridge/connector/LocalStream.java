@@ -189,6 +189,10 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         monitor.start();
     }
 
+    final void checkProgramAtOnce() {
+        Objects.requireNonNull(monitor).checkAtOnce();
+    }
+
     final void pingProgram() {
         Objects.requireNonNull(monitor).ping();
     }

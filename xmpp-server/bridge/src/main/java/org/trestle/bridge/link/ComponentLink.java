@@ -14,6 +14,7 @@ import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.SequenceId;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.connector.StanzaPosition;
@@ -399,6 +400,10 @@ public final class ComponentLink extends FailoverLink {
                     hasLease |= tag.attribute(ConnectorProtocol.LEASE_ATTRIBUTE) != null;
                     String named = tag.attribute(ConnectorProtocol.SERVER_ATTRIBUTE);
                     server = named != null && Jid.parse(named) instanceof DomainJid jid ? jid : parentOf(domain);
+                    PingHabit poolsPings = PingHabit.of(tag.attribute(ConnectorProtocol.PINGS_ATTRIBUTE));
+                    if (poolsPings != null && newest == null) {
+                        listener.inPool(poolsPings);
+                    }
                     markAuthenticated();
                     onAuthenticated(this, tag.attribute("node"));
                 } else if (tag.is(StandbyAnswer.ELEMENT, ConnectorProtocol.NAMESPACE)) {

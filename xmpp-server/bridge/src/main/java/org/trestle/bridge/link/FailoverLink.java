@@ -21,6 +21,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.NodeList;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
@@ -97,6 +98,9 @@ public abstract class FailoverLink {
 
         /** Called a few times per second while a component's link waits for the lease. */
         default void standby(StandbyAnswer answer) {}
+
+        /** Called before {@link #connected} if the component is a pool, with the habit of its other instances. */
+        default void inPool(PingHabit pings) {}
 
         /** Called, perhaps repeatedly, when a successor is ready. The link should {@link FailoverLink#finish} within two seconds. */
         default void yieldRequested() {}

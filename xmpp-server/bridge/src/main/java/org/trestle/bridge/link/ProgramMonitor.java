@@ -80,6 +80,7 @@ public final class ProgramMonitor {
     private Report reported = new Report(ProgramState.UNKNOWN, null);
     private PingHabit habit = PingHabit.IGNORES;
     private boolean hasReacted;
+    private boolean reportsFirstAnswer;
     private long pings;
     private long lastAnswerNanos;
 
@@ -108,6 +109,13 @@ public final class ProgramMonitor {
     /** Starts the checks, after the program has been told of its session. They run while the link has a node, and end with it. */
     public void start() {
         link.environment.timers().after(TICK, this::tick);
+    }
+
+    /** Pings the program now, and reports its first answer without waiting for a tick. A pool gives it no call before that. */
+    public void checkAtOnce() {
+        reportsFirstAnswer = true;
+        ping();
+        secondsUntilPing = 0; // A program that is still starting may drop this ping.
     }
 
     public ProgramState state() {
@@ -178,6 +186,10 @@ public final class ProgramMonitor {
         }
         lastAnswerNanos = now;
         secondsUntilPing = unanswered.isEmpty() ? PING_SECONDS : SLOW_PING_SECONDS;
+        if (reportsFirstAnswer) {
+            reportsFirstAnswer = false;
+            report(judge());
+        }
     }
 
     /** Pings the program now. */

@@ -8,6 +8,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -22,6 +23,7 @@ import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
+import org.trestle.xmpp.pool.RequestTags;
 import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
@@ -92,14 +94,14 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         }
     }
 
-    ComponentHandshakeResult accepted(NodeId self, boolean withLease) {
+    ComponentHandshakeResult accepted(NodeId self, boolean withLease, @Nullable PingHabit poolsPings) {
         hasLease = withLease;
         ConnectorAcknowledgements acks = connector;
         return acks == null
                 ? new ComponentHandshakeResult.Accepted(this)
                 : new ComponentHandshakeResult.Accepted(this, () -> {
                     restartIdleTimer();
-                    return acks.answerHandshake(self, withLease, domain, server);
+                    return acks.answerHandshake(self, withLease, poolsPings, domain, server);
                 });
     }
 
@@ -212,7 +214,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             sequence.handleRequest(iq);
         } else {
             sequence.next();
-            order.receive(addressed, this);
+            order.receive(hasLease ? components.poolRouter().tagged(addressed, sessionId) : addressed, this);
         }
     }
 
@@ -262,7 +264,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     }
 
     @Override
-    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+    protected boolean write(Stanza routed, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+        Stanza stanza = connector == null ? routed : RequestTags.remove(routed, sessionId);
         if (connector != null) {
             connector.announce(origin);
         }

@@ -85,6 +85,12 @@ public record ComponentNames(CallBridges callBridges, LocalDomains domains) {
         return name != null && callBridges.hasHandover(name);
     }
 
+    /** Returns whether this is the domain of a call bridge whose instances share its calls. */
+    public boolean isPool(String domain) {
+        String name = callBridges.hasPools() ? name(domain) : null;
+        return name != null && callBridges.isPool(name);
+    }
+
     /** Returns the component domains that are connected to any node, in a stable order. */
     public List<String> connected(ClusterSessionDirectory directory) {
         List<String> names = callBridges.componentNames();

@@ -4,12 +4,15 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +33,9 @@ import org.trestle.xmpp.endpoint.FinalInputBarrier;
 import org.trestle.xmpp.endpoint.PendingUnbinds;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.lease.LeaseAddress;
+import org.trestle.xmpp.placement.Pools;
+import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
@@ -41,11 +47,15 @@ import org.trestle.xmpp.stream.component.ConnectorHandshake;
 /**
  * Authenticates and registers the component connections of this node. A component connects at one of its
  * {@linkplain ComponentNames addresses} with its own secret. Each of its connections, on any node, has a directory entry, and
- * the newest one is active. Of the instances behind connectors, only the holder of the lease has connections.
+ * the newest one is active. Of the instances behind connectors, only the holder of the lease has connections. In a pool,
+ * each instance has a lease and an active connection of its own.
  */
 public final class Components implements ComponentStreamBackend, AutoCloseable {
     /** The maximum number of connections of one component in the whole cluster. */
     public static final int MAX_CONNECTIONS = 32;
+
+    /** A connector has two connections, and more while it changes its nodes. */
+    private static final int MAX_POOL_CONNECTIONS = 4 * Pools.MAX_INSTANCES;
 
     static final StreamError LEASE_ENDED =
             StreamError.of(StreamError.Condition.CONFLICT, ConnectorProtocol.LEASE_ENDED);
@@ -62,6 +72,8 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final ComponentDelivery delivery;
     private final ConnectorSessions connectors;
     private final ConnectorLeases leases;
+    private final Pools pools;
+    private final PoolRouter poolRouter;
     private final MissedStanzaCheck missedStanzas;
     private final FinalInputBarrier finalInput;
     private final Consumer<Endpoint> onConnected;
@@ -81,11 +93,14 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             EndpointContext context,
             ComponentDelivery delivery,
             ConnectorSessions connectors,
-            ConnectorLeases leases,
+            Pools pools,
+            PoolRouter poolRouter,
             FinalInputBarrier finalInput,
             Consumer<Endpoint> onConnected) {
         this.connectors = connectors;
-        this.leases = leases;
+        this.leases = pools.leases();
+        this.pools = pools;
+        this.poolRouter = poolRouter;
         this.finalInput = finalInput;
         this.missedStanzas = new MissedStanzaCheck(cluster, connectors, context.timers());
         this.onConnected = onConnected;
@@ -107,6 +122,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     ComponentDelivery delivery() {
         return delivery;
+    }
+
+    PoolRouter poolRouter() {
+        return poolRouter;
     }
 
     EndpointContext context() {
@@ -157,8 +176,16 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                             + status.voters() + ".");
             return refused(StreamError.Condition.NOT_AUTHORIZED, null);
         }
-        if (cluster.directory().attachments(domain).size() >= MAX_CONNECTIONS) {
-            String full = domain + " has " + MAX_CONNECTIONS + " connections, no more are allowed";
+        if (pools.isPool(domain) && (connector == null || stream.leaseRequest() == null)) {
+            String reason =
+                    domain + " is a pool, so each instance must connect through a connector of release 1.2 or later;"
+                            + " run \"trestle connector init\", or turn the pool off";
+            reportRefusal(stream, domain, "needs-connector", reason);
+            return refused(StreamError.Condition.POLICY_VIOLATION, reason);
+        }
+        int maxConnections = pools.isPool(domain) ? MAX_POOL_CONNECTIONS : MAX_CONNECTIONS;
+        if (cluster.directory().attachments(domain).size() >= maxConnections) {
+            String full = domain + " has " + maxConnections + " connections, no more are allowed";
             reportRefusal(stream, domain, "too-many-connections", full);
             return refused(StreamError.Condition.RESOURCE_CONSTRAINT, full);
         }
@@ -189,7 +216,14 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                                     + " is active; upgrade and restart this connector to make it a standby")
                     : attachConnector(stream, id, name, domain, connector, false);
         }
-        ConnectorLeases.Claim claim = new ConnectorLeases.Claim(domain, session, request, stream.peer());
+        ConnectorLeases.Claim claim =
+                new ConnectorLeases.Claim(leaseAddressOf(domain, session, request), session, request, stream.peer());
+        if (exceedsPool(claim.address())) {
+            String full = domain + " has " + Pools.MAX_INSTANCES
+                    + " instances, or too many have just come and gone; stop one, or try again in a minute";
+            reportRefusal(stream, domain, "too-many-connections", full);
+            return refused(StreamError.Condition.RESOURCE_CONSTRAINT, full);
+        }
         return claim(claim)
                 .thenComposeAsync(
                         verdict -> switch (verdict) {
@@ -198,7 +232,8 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                                 CompletableFuture.completedFuture(
                                         new ComponentHandshakeResult.Standby(leases.answerTo(claim)));
                             case ENDED ->
-                                CompletableFuture.completedFuture(new ComponentHandshakeResult.Refused(LEASE_ENDED));
+                                CompletableFuture.completedFuture(new ComponentHandshakeResult.Refused(
+                                        isOutdated(claim) ? NO_ANSWER : LEASE_ENDED));
                             case TOO_MANY_STANDBYS ->
                                 refused(
                                         StreamError.Condition.RESOURCE_CONSTRAINT,
@@ -229,12 +264,38 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                         stream.loop());
     }
 
+    /** Returns the lease that a session holds, or else the one that its bridge's setting gives it. */
+    private String leaseAddressOf(String domain, String session, LeaseRequest request) {
+        String inPool = LeaseAddress.inPool(domain, request.instance());
+        boolean isInPool = leases.of(inPool).isHeldBy(session)
+                || (pools.isPool(domain) && !leases.of(domain).isHeldBy(session));
+        return isInPool ? inPool : domain;
+    }
+
+    /** Returns whether the bridge has become a pool since the claim was made, or has ceased to be one. */
+    private boolean isOutdated(ConnectorLeases.Claim claim) {
+        return !claim.address()
+                .equals(leaseAddressOf(LeaseAddress.jidOf(claim.address()), claim.session(), claim.request()));
+    }
+
+    private boolean exceedsPool(String address) {
+        Map<String, Lease> pool = leases.poolOf(LeaseAddress.jidOf(address));
+        return LeaseAddress.isInPool(address)
+                && !leases.of(address).isInUse()
+                && (pool.values().stream().filter(Lease::isInUse).count() >= Pools.MAX_INSTANCES
+                        || (pool.size() >= Pools.MAX_LEASES && !pool.containsKey(address)));
+    }
+
     private CompletionStage<ConnectorLeases.Verdict> claim(ConnectorLeases.Claim claim) {
-        String domain = claim.address();
-        BooleanSupplier isOccupied = () -> cluster.directory().attachments(domain).stream()
-                .anyMatch(each -> ConnectorSessions.isConnector(each)
-                        && !ConnectorSessions.sessionOf(domain, each.connection())
-                                .equals(claim.session()));
+        String address = claim.address();
+        String domain = LeaseAddress.jidOf(address);
+        Predicate<String> isRival = LeaseAddress.isInPool(address)
+                ? session -> leases.of(address).wasHeldBy(session)
+                : session -> !session.equals(claim.session());
+        BooleanSupplier isOccupied = () -> isOutdated(claim)
+                || cluster.directory().attachments(domain).stream()
+                        .anyMatch(each -> ConnectorSessions.isConnector(each)
+                                && isRival.test(ConnectorSessions.sessionOf(domain, each.connection())));
         return leases.claim(claim, isOccupied);
     }
 
@@ -301,7 +362,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         // The lease may have changed before the connection was in the directory, where fencing would have found it.
         String domain = connection.address().domain();
         boolean isFenced = hasLease
-                ? !leases.of(domain).isHeldBy(connection.sessionId())
+                ? !pools.isLeased(domain, connection.sessionId())
                 : isExcluded(connection.stream(), domain, connection.sessionId());
         if (done && !isFenced && !connection.isClosed()) {
             LOG.info(
@@ -309,7 +370,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                     connection.address(),
                     connection.stream().peer());
             onConnected.accept(connection);
-            return connection.accepted(cluster.self(), hasLease);
+            return connection.accepted(cluster.self(), hasLease, pools.isPool(domain) ? pools.pingHabit(domain) : null);
         }
         connection.closed();
         detach(connection);
@@ -322,13 +383,17 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             connectors.endedByPeer(connection);
         }
         if (connection.releasesLease()) {
-            leases.release(connection.address().domain(), connection.sessionId());
+            release(connection.address().domain(), connection.sessionId());
         }
         endpoints.remove(connection);
         count.decrementAndGet();
         // An endpoint closes before its stream does, so the cause may not be known yet.
         connection.runLater(() -> recordDisconnect(connection));
         detach(connection);
+    }
+
+    private void release(String domain, String session) {
+        leases.release(Objects.requireNonNullElse(leases.addressInPool(domain, session), domain), session);
     }
 
     private void recordDisconnect(ComponentConnection connection) {
@@ -367,10 +432,9 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     private void revoked(String name) {
         for (String domain : names.addresses(name)) {
-            Lease.Holder holder = leases.of(domain).holder();
-            if (holder != null) {
-                context.timers().after(Duration.ZERO, () -> leases.release(domain, holder.session()));
-            }
+            Stream.concat(Stream.of(leases.of(domain)), leases.poolOf(domain).values().stream())
+                    .flatMap(lease -> Stream.ofNullable(lease.holder()))
+                    .forEach(holder -> context.timers().after(Duration.ZERO, () -> release(domain, holder.session())));
         }
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ComponentConnection connection

@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.xml.Element;
@@ -43,12 +44,18 @@ final class ConnectorAcknowledgements {
         return early == null;
     }
 
-    /** Returns the answer to the handshake, followed by the announcements that had to wait for it. */
-    String answerHandshake(NodeId self, boolean hasLease, DomainJid component, DomainJid server) {
+    /**
+     * Returns the answer to the handshake, followed by the announcements that had to wait for it.
+     *
+     * @param poolsPings null unless the connection belongs to an instance of a pool
+     */
+    String answerHandshake(
+            NodeId self, boolean hasLease, @Nullable PingHabit poolsPings, DomainJid component, DomainJid server) {
         boolean isParent = server.domain().equals(ComponentAddresses.parent(component.domain()));
         String answer = "<handshake " + ConnectorProtocol.HANDSHAKE_ATTRIBUTE + "='1'"
                 + XmlWriter.attribute("node", self.value())
                 + (isParent ? "" : XmlWriter.attribute(ConnectorProtocol.SERVER_ATTRIBUTE, server.domain()))
+                + (poolsPings == null ? "" : XmlWriter.attribute(ConnectorProtocol.PINGS_ATTRIBUTE, poolsPings.label()))
                 + (hasLease ? XmlWriter.attribute(ConnectorProtocol.LEASE_ATTRIBUTE, "1") : "") + "/>" + early;
         early = null;
         return answer;

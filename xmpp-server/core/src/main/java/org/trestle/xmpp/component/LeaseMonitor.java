@@ -24,11 +24,15 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.lease.LeaseAddress;
+import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stream.StreamError;
 
@@ -37,6 +41,9 @@ import org.trestle.xmpp.stream.StreamError;
  *
  * <p>A lease needs no periodic commit. It lasts while its holder has a connection, which the connection's node closes after
  * {@link Endpoint#CONNECTOR_SILENCE_TIMEOUT}. Only the seconds in which this node serves count.
+ *
+ * <p>A pool has no standby that would ask for a lease. Another instance that has kept working takes that role, so an outage of all
+ * instances ends no lease early.
  */
 public final class LeaseMonitor implements ClusterSessionDirectory.Listener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseMonitor.class);
@@ -58,6 +65,15 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
 
     /** How long two instances must coexist to count as a pair. A restarted connector briefly waits for its own former lease. */
     private static final int PAIRING_SECONDS = 5;
+
+    /** How long another instance of a pool must have worked before it may take over. This leaves the holder time after a common outage. */
+    private static final int WITNESS_SECONDS = 8;
+
+    /** The connectors of a pool notice a common hang of their programs up to this much apart. */
+    private static final int HANG_SECONDS = 3;
+
+    /** How long the lease of an instance that has gone is kept while its pool has many. */
+    private static final int CROWDED_HISTORY_SECONDS = 60;
 
     private static final int HISTORY_SECONDS = 24 * 60 * 60;
 
@@ -82,6 +98,8 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         int unusedSeconds;
         int yieldingSeconds;
         int pairedSeconds;
+        int workingSeconds;
+        int unresponsiveSeconds;
         CompletableFuture<?> commit = CompletableFuture.completedFuture(null);
     }
 
@@ -123,7 +141,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
                         "instance={} host={} is no longer active as {}: {}",
                         each.instance().name(),
                         each.instance().host(),
-                        address,
+                        LeaseAddress.jidOf(address),
                         each.cause().name().toLowerCase(Locale.ROOT)));
         fence(address, session);
     }
@@ -164,7 +182,8 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
                 .forEach(each -> each.close(Components.LEASE_ENDED));
     }
 
-    private Stream<String> connectionsOf(String domain, String session) {
+    private Stream<String> connectionsOf(String address, String session) {
+        String domain = LeaseAddress.jidOf(address);
         return cluster.directory().attachments(domain).stream()
                 .map(ComponentConnectionEntry::connection)
                 .filter(each -> ConnectorSessions.sessionOf(domain, each).equals(session));
@@ -197,6 +216,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         Map<String, Lease> all = leases.all();
         counters.keySet().retainAll(all.keySet());
         leases.expireRequests();
+        all.forEach(this::countHealth);
         all.forEach((address, lease) -> {
             Counters counted = counters.computeIfAbsent(address, first -> new Counters());
             // A former holder's session may have moved here since it has lost the lease.
@@ -209,13 +229,51 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
             if (holder != null && counted.yieldingSeconds >= YIELD_SECONDS) {
                 submit(counted, () -> endYield(address, holder));
             }
+            if (holder != null
+                    && counted.unresponsiveSeconds > HANG_SECONDS
+                    && !lease.isYielding()
+                    && hasWitness(address)) {
+                submit(
+                        counted,
+                        () -> leases.update(
+                                address,
+                                now -> holder.equals(now.holder())
+                                        ? now.yieldingTo(holder.instance().name())
+                                        : now));
+            }
             checkPairing(address, lease, counted);
             checkStandbys(address, lease, counted);
             counted.unusedSeconds = lease.isInUse() ? 0 : counted.unusedSeconds + 1;
-            if (counted.unusedSeconds > HISTORY_SECONDS) {
+            if (counted.unusedSeconds > (isInCrowdedPool(address) ? CROWDED_HISTORY_SECONDS : HISTORY_SECONDS)) {
                 submit(counted, () -> leases.forget(address));
             }
         });
+    }
+
+    private void countHealth(String address, Lease lease) {
+        if (LeaseAddress.isInPool(address)) {
+            Counters counted = counters.computeIfAbsent(address, first -> new Counters());
+            Lease.Holder holder = lease.holder();
+            boolean works = holder != null
+                    && (holder.program() == ProgramState.WORKING || holder.program() == ProgramState.UNKNOWN)
+                    && contactWith(address, holder.session()) == Contact.CONNECTED;
+            counted.workingSeconds = works ? Math.min(counted.workingSeconds + 1, servingSeconds.get()) : 0;
+            counted.unresponsiveSeconds =
+                    holder != null && holder.isUnresponsive() ? counted.unresponsiveSeconds + 1 : 0;
+        }
+    }
+
+    /** Returns whether a lease belongs to a pool in which another instance has kept working. */
+    private boolean hasWitness(String address) {
+        return LeaseAddress.isInPool(address)
+                && leases.poolOf(LeaseAddress.jidOf(address)).keySet().stream()
+                        .flatMap(each -> Stream.ofNullable(counters.get(each)))
+                        .anyMatch(each -> each.workingSeconds >= WITNESS_SECONDS);
+    }
+
+    private boolean isInCrowdedPool(String address) {
+        return LeaseAddress.isInPool(address)
+                && leases.poolOf(LeaseAddress.jidOf(address)).size() > Pools.MAX_LEASES / 2;
     }
 
     private void checkHolder(String address, Lease.Holder holder, Counters counted) {
@@ -227,7 +285,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
             counted.renewals = holder.renewals();
         }
         Contact contact = contactWith(address, holder.session());
-        UnaryOperator<Lease> transition = transition(holder, contact, counted);
+        UnaryOperator<Lease> transition = transition(holder, contact, counted, hasWitness(address));
         if (transition != null) {
             // After the barrier, this node knows every renewal and connection that has preceded its decision.
             submit(
@@ -244,7 +302,8 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
     }
 
     /** Counts a second, and returns the change that is due, or null. */
-    private @Nullable UnaryOperator<Lease> transition(Lease.Holder holder, Contact contact, Counters counted) {
+    private @Nullable UnaryOperator<Lease> transition(
+            Lease.Holder holder, Contact contact, Counters counted, boolean hasWitness) {
         if (contact == Contact.CONNECTED || contact == Contact.UNKNOWN) {
             counted.absentSeconds = 0;
             counted.takeoverSeconds = TAKEOVER_SECONDS;
@@ -259,9 +318,13 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         // The saved second makes up for the pause between the logins of a standby's program.
         int takeoverSeconds = counted.takeoverSeconds - (contact == Contact.DETACHED ? 1 : 0);
         boolean isRecovering = servingSeconds.get() < RECOVERY_SECONDS;
-        return !holder.isOverdue() && !isRecovering && seconds >= takeoverSeconds
-                ? lease -> lease.withHolder(holder.withOverdue(true))
-                : null;
+        if (isRecovering || seconds < takeoverSeconds) {
+            return null;
+        }
+        if (hasWitness) {
+            return lease -> lease.vacated(Lease.Cause.UNREACHABLE, timers.now(), "");
+        }
+        return holder.isOverdue() ? null : lease -> lease.withHolder(holder.withOverdue(true));
     }
 
     /** Records that an address has a standby, so that its loss raises an alarm. */

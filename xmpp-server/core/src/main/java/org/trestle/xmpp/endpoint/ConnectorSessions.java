@@ -172,15 +172,19 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     private boolean isConnectedOrLeased(String id) {
-        return newestConnection(id) != null || leases.of(domainOf(id)).isHeldBy(id);
+        return newestConnection(id) != null || leases.of(domainOf(id), id).isHeldBy(id);
     }
 
-    private static String domainOf(String id) {
+    public static String domainOf(String id) {
         return id.substring(Endpoint.COMPONENT_AUDIENCE.length(), id.indexOf('/'));
     }
 
     /** Returns the connection that receives the stanzas of the session, or null if it has none. */
     public @Nullable ComponentConnectionEntry newestConnection(String id) {
+        return newestConnection(directory, id);
+    }
+
+    public static @Nullable ComponentConnectionEntry newestConnection(ClusterSessionDirectory directory, String id) {
         String domain = domainOf(id);
         for (ComponentConnectionEntry connection : directory.attachments(domain)) {
             if (sessionOf(domain, connection.connection()).equals(id)) {
@@ -297,7 +301,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
             Session session = sessions.computeIfAbsent(id, first -> new Session(secondsSinceStart));
             updateReceiver(id, session);
             boolean hasEnded = (session.endedConnection.equals(connection)
-                            || leases.of(domainOf(id)).wasHeldBy(id))
+                            || leases.of(domainOf(id), id).wasHeldBy(id))
                     && newestConnection(id) == null;
             session.secondsWithoutConnection = hasEnded ? RECONNECT_TIMEOUT_SECONDS : 0;
             return hasEnded;

@@ -10,7 +10,10 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.Row;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.CallPlacementStore;
 import org.trestle.xmpp.session.Sessions;
 
 /**
@@ -26,13 +29,22 @@ public record AdmissionRequestStore(Cluster cluster) {
     record Admission(String bridge, String instance, String request) {}
 
     /** Records an admission. An instance that has connected after the log index of the request will be asked again. */
-    public CompletionStage<?> add(String guest, String bridge, Element request, long askedAtIndex) {
+    public CompletionStage<?> add(String guest, Jid call, Element request, long askedAtIndex) {
+        String bridge = call.domain();
+        CallPlacement placement = new CallPlacementStore(cluster.tables()).find(call);
         String instance = cluster.directory().attachments(bridge).stream()
                 .filter(each -> each.index() <= askedAtIndex)
                 .map(BridgeInstances::of)
+                .filter(each -> placement == null || hasOwnedSince(askedAtIndex, placement, each))
                 .findFirst()
                 .orElse(BridgeInstances.NONE);
         return put(guest, new Admission(bridge, instance, request.toString()));
+    }
+
+    private boolean hasOwnedSince(long index, CallPlacement placement, String instance) {
+        return BridgeInstances.idOf(placement.session()).equals(instance)
+                && (placement.formers().isEmpty()
+                        || !new CallPlacementStore(cluster.tables()).hasChangedSince(placement.call(), index));
     }
 
     CompletionStage<?> put(String guest, Admission admission) {

@@ -6,9 +6,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +28,9 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.handover.CallJoinStore.Participant;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.lease.LeaseAddress;
+import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.session.UserSession;
 
 /**
@@ -37,7 +43,7 @@ import org.trestle.xmpp.session.UserSession;
  *   <li>The successor's presence replaces that of the former instance. What is left at the timeout is withdrawn.
  * </ol>
  *
- * <p>Thread-safe.
+ * <p>In a pool, these steps apply to each call whose {@link CallPlacement} gets another owner. Thread-safe.
  */
 public final class BridgeHandover implements AutoCloseable {
     public static final StanzaError NOT_READY = StanzaError.of(
@@ -46,6 +52,9 @@ public final class BridgeHandover implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BridgeHandover.class);
     private static final int MAX_JOINS_IN_FLIGHT = 500;
+
+    private static final String NOT_HANDED_OVER =
+            "the call was ended, because the instance of the bridge that had it has stopped";
 
     /** What a queue does with a stanza for a component. */
     public enum Verdict {
@@ -74,14 +83,11 @@ public final class BridgeHandover implements AutoCloseable {
         /** Routes a stanza that the server sends in a call's name. */
         void route(Stanza stanza);
 
-        /** Delivers an unavailable presence that ends the available one from this instance. */
-        void withdraw(UserSession session, Presence unavailable, String instance);
-
         /** Sends the queued stanzas that are no longer delayed. */
         void advanceQueues();
 
-        /** Sends the departures for the presence that sessions still have from an instance. */
-        void withdrawPresence(String domain, String instance);
+        /** Sends the departures for the presence that sessions have from those addresses and instances of a bridge that match. */
+        void withdrawPresence(String domain, BiPredicate<Jid, String> isWithdrawn);
     }
 
     private final BridgeInstances instances;
@@ -90,6 +96,8 @@ public final class BridgeHandover implements AutoCloseable {
     private final Timers timers;
     private final Cluster cluster;
     private final ConnectorLeases leases;
+    private final Pools pools;
+    private final FormerOwnerNotifier formerOwners;
     private final CallRecordStore records;
     private final CallRecorder recorder;
     private final CallRecordCleaner cleaner;
@@ -97,51 +105,52 @@ public final class BridgeHandover implements AutoCloseable {
     private final List<ListenerRegistration> subscriptions;
     /** The takeover by the latest holder of each domain's lease. */
     private final Map<String, Takeover> takeovers = new ConcurrentHashMap<>();
-    /** The running handovers, by the domain and the ID of the former instance. */
-    private final Map<List<String>, Calls> running = new ConcurrentHashMap<>();
+    /** The takeovers in pools, by the successor's term and the time at which it has been given their calls. */
+    private final Map<List<Object>, Takeover> poolTakeovers = new ConcurrentHashMap<>();
+
+    /** The running handovers, by the domain, the ID of the former instance, and the time at which it has lost the calls. */
+    private final Map<List<Object>, Calls> running = new ConcurrentHashMap<>();
 
     private volatile @Nullable Routing routing;
     private volatile boolean closed;
 
     /** @param hasHandover whether a domain belongs to a call bridge with that setting */
     public BridgeHandover(
-            Cluster cluster,
-            ConnectorLeases leases,
-            Endpoints endpoints,
-            Predicate<String> hasHandover,
-            Timers timers,
-            MeterRegistry registry) {
-        this.cluster = cluster;
-        this.leases = leases;
+            Pools pools, Endpoints endpoints, Predicate<String> hasHandover, Timers timers, MeterRegistry registry) {
+        this.cluster = pools.cluster();
+        this.leases = pools.leases();
+        this.pools = pools;
         this.timers = timers;
-        instances = new BridgeInstances(cluster, leases, hasHandover);
+        instances = new BridgeInstances(pools, hasHandover);
         guests = new GuestReadmitter(
                 new AdmissionRequestStore(cluster),
                 instances,
                 timers,
                 (connection, request) -> routing().sendFirst(connection, request, null),
                 registry);
-        records = new CallRecordStore(cluster, leases, timers, registry);
+        records = new CallRecordStore(cluster, instances, timers, registry);
         recorder = new CallRecorder(records, instances, timers);
         cleaner = new CallRecordCleaner(cluster, records, instances, leases, timers, this::isValid);
         joins = new CallJoinStore(instances, guests);
         fetcher = new JoinFetcher(
                 cluster, endpoints, joins, timers, (join, sender) -> routing().isAllowed(join, sender));
+        formerOwners = new FormerOwnerNotifier(
+                instances, records, (connection, departure) -> routing().write(connection, departure));
         subscriptions = List.of(
-                leases.onEnded((address, session) -> hold(address, BridgeInstances.idOf(session))),
+                leases.onEnded(this::onLeaseEnded),
                 leases.onChanged(this::onLeaseChanged),
-                records.onChanged(call -> {
-                    Takeover takeover = takeovers.get(call.domain());
-                    if (takeover != null) {
-                        takeover.onChanged(call);
-                    }
-                }));
+                pools.placements().onChanged((call, placement) -> onPlaced(placement)),
+                cluster.directory().listen(formerOwners),
+                records.onChanged(call -> Stream.concat(
+                                Stream.ofNullable(takeovers.get(call.domain())), poolTakeovers.values().stream())
+                        .forEach(each -> each.onChanged(call))));
     }
 
     /** Must be called before this node has a session. */
     public void setRouting(Routing routing) {
         this.routing = routing;
         leases.all().forEach(this::onLeaseChanged);
+        pools.placements().all("").forEach(this::onPlaced);
         timers.after(CallRecordCleaner.INTERVAL, this::clean);
     }
 
@@ -152,18 +161,74 @@ public final class BridgeHandover implements AutoCloseable {
         }
     }
 
+    /** Called about once a second while this node serves. */
+    public void tick() {
+        poolTakeovers.values().removeIf(Takeover::isOver);
+        formerOwners.tick();
+    }
+
+    private void onLeaseEnded(String address, String session) {
+        if (routing == null || !ConnectorLeases.isComponent(address)) {
+            return;
+        }
+        if (LeaseAddress.isInPool(address)) {
+            timers.after(Duration.ZERO, () -> withdrawLostCalls(LeaseAddress.jidOf(address)));
+        } else {
+            hold(Jid.of(address), BridgeInstances.idOf(session));
+        }
+    }
+
+    private void onPlaced(@Nullable CallPlacement placement) {
+        if (placement != null && !placement.formers().isEmpty() && routing != null) {
+            hold(
+                    placement.call(),
+                    BridgeInstances.idOf(placement.formers().get(0).session()));
+            formerOwners.onMoved(placement);
+            // The later changes of a placement only concern its state.
+            if (placement.changed().equals(placement.since())) {
+                takeoverOf(placement);
+            }
+        }
+    }
+
+    /** Returns the takeover to which a pool's call belongs, and starts it if necessary. Returns null if the owner has gone. */
+    private @Nullable Takeover takeoverOf(CallPlacement placement) {
+        Lease.Holder owner = pools.leaseOf(placement).holder();
+        if (owner == null) {
+            return null;
+        }
+        Takeover fresh = newTakeover(placement.call().domain(), owner);
+        Takeover known = poolTakeovers.putIfAbsent(keyOf(placement), fresh);
+        if (known == null) {
+            fresh.start();
+            return fresh;
+        }
+        known.onChanged(placement.call());
+        return known;
+    }
+
+    private static List<Object> keyOf(CallPlacement placement) {
+        return List.of(placement.term(), placement.since());
+    }
+
+    private Takeover newTakeover(String domain, Lease.Holder holder) {
+        return new Takeover(
+                new Takeover.Services(cluster, records, instances, guests, fetcher, routing(), timers, this::isValid),
+                domain,
+                holder);
+    }
+
     private void onLeaseChanged(String address, Lease lease) {
         Lease.Holder holder = lease.holder();
         if (holder == null
                 || routing == null
                 || !ConnectorLeases.isComponent(address)
+                || LeaseAddress.isInPool(address)
+                || pools.isPool(address)
                 || !instances.isOrdered(address)) {
             return;
         }
-        Takeover fresh = new Takeover(
-                new Takeover.Services(cluster, records, instances, guests, fetcher, routing(), timers, this::isValid),
-                address,
-                holder);
+        Takeover fresh = newTakeover(address, holder);
         if (fresh.equals(takeovers.merge(address, fresh, (known, next) -> known.isOf(holder) ? known : next))) {
             fresh.start();
         }
@@ -189,23 +254,111 @@ public final class BridgeHandover implements AutoCloseable {
         return joins;
     }
 
-    /** Returns whether the presence from an instance is in effect, because it is active or its calls are being handed over. */
-    public boolean isValid(String domain, String instance) {
-        return instances.holder(domain).equals(instance) || hold(domain, instance);
+    /** Returns whether an instance's presence from an address is in effect, because it has the call or the call is being handed over. */
+    public boolean isValid(Jid address, String instance) {
+        if (instances.holder(address).equals(instance) || hold(address, instance)) {
+            return true;
+        }
+        // In a pool, an instance can also send from addresses that are none of its calls.
+        return pools.isPool(address.domain())
+                && instances.endOf(address, instance) == null
+                && instances.ownLease(address.domain(), instance) != null;
     }
 
-    /** Returns whether the calls of an instance wait for its successor. It also begins the handover on a node that has started since. */
-    private boolean hold(String domain, String instance) {
-        Instant end = instances.endOf(domain, instance);
+    /** Returns whether a call waits for the successor of an instance. It also begins the handover on a node that has started since. */
+    private boolean hold(Jid address, String instance) {
+        Instant end = instances.hasHandover(address.domain()) ? instances.endOf(address, instance) : null;
         if (end == null || Handover.hasTimedOut(end, timers.now()) || routing == null) {
             return false;
         }
-        Calls calls = new Calls(domain, instance);
-        if (running.putIfAbsent(List.of(domain, instance), calls) == null) {
+        Calls calls = new Calls(Jid.of(address.domain()), instance, end);
+        if (running.putIfAbsent(calls.key(), calls) == null) {
             timers.after(Duration.ZERO, calls::addUnrecorded);
             Handover.start(timers, end, MAX_JOINS_IN_FLIGHT, calls);
         }
         return true;
+    }
+
+    /** Withdraws the presence that this node's sessions have from calls that no instance continues. */
+    private void withdrawLostCalls(String domain) {
+        AtomicInteger count = new AtomicInteger();
+        joins.forEachConfirmed(domain, (session, join) -> {
+            if (!isValid(join.address(), join.instance())) {
+                count.incrementAndGet();
+            }
+        });
+        if (count.get() > 0 && instances.hasHandover(domain)) {
+            LOG.warn(
+                    "no instance of {} has taken back {} participants on this node within {} s, so they must join again;"
+                            + " check the logs of its programs and \"xmpp callbridge status\"",
+                    domain,
+                    count,
+                    Handover.TIMEOUT.toSeconds());
+        }
+        routing()
+                .withdrawPresence(
+                        domain,
+                        (address, instance) -> BridgeInstances.isInstance(instance)
+                                ? !isValid(address, instance)
+                                : hasLostFirstOwner(address));
+    }
+
+    /** Returns the presence that ends an instance's presence for a session. A participant's own says why it has left. Thread-safe. */
+    public Presence withdrawalOf(Jid address, String instance, UserSession session, Jid to) {
+        return BridgeInstances.isInstance(instance) && joins.isConfirmedAs(session, address)
+                ? Muc.removal(address, session.address(), reasonOfLoss(address.domain()))
+                : Presence.of(Presence.Type.UNAVAILABLE, address, to);
+    }
+
+    /** Presence from before a bridge became a pool names no instance. It is that of its call's first owner. */
+    private boolean hasLostFirstOwner(Jid address) {
+        return pools.isPool(address.domain())
+                && !instances.leaseOf(address).history().isEmpty();
+    }
+
+    private String reasonOfLoss(String domain) {
+        return instances.hasHandover(domain) ? HandoverOutcome.TIMED_OUT.reason() : NOT_HANDED_OVER;
+    }
+
+    /** Returns whether a pool's call that has lost its owner may still continue on another instance. */
+    public boolean awaitsSuccessor(CallPlacement placement) {
+        return hold(placement.call(), BridgeInstances.idOf(placement.term()));
+    }
+
+    /** Removes the participants of a pool's call that no instance continues. Local sessions are told by their own nodes. */
+    public CompletionStage<?> endCall(CallPlacement placement) {
+        Jid call = placement.call();
+        CallRecord record = records.find(call);
+        List<Seat> seats = record == null ? List.of() : record.participants();
+        seats.stream()
+                .filter(seat -> !seat.isLocal)
+                .forEach(seat -> routing().route(Muc.removal(seat.address, seat.user, reasonOfLoss(call.domain()))));
+        return records.update(
+                call,
+                current -> current.seats().stream()
+                        .filter(seat -> instances.ownLease(call.domain(), seat.instance) == null)
+                        .forEach(seat -> current.onDeparture(seat.user)));
+    }
+
+    /** Decides about the oldest stanza in the queue of a pool's call. */
+    public Verdict admit(CallPlacement placement, Stanza stanza) {
+        Jid from = stanza.from();
+        if (placement.formers().isEmpty()
+                || from == null
+                || (from instanceof DomainJid && !(stanza instanceof Presence))) {
+            return Verdict.SEND;
+        }
+        Takeover takeover = poolTakeovers.get(keyOf(placement));
+        // An event loop can see a new placement before its listener has run.
+        if (takeover == null && !Handover.hasTimedOut(placement.since(), timers.now())) {
+            takeover = takeoverOf(placement);
+        }
+        return takeover == null ? Verdict.SEND : takeover.admit(stanza, from, placement.call());
+    }
+
+    /** Returns whether a bridge without a connection has calls that wait for its next instance. */
+    public boolean isHandingOver(String domain) {
+        return running.values().stream().anyMatch(each -> each.domain.equals(domain));
     }
 
     /** Decides about the oldest stanza in a component's queue. The server's own requests do not depend on a join. */
@@ -225,7 +378,7 @@ public final class BridgeHandover implements AutoCloseable {
         Verdict verdict =
                 takeover == null || to.local() == null ? Verdict.SEND : takeover.admit(stanza, from, to.bare());
         // A connection without a lease gets no joins, so nothing waits for them.
-        return verdict == Verdict.SEND || instances.sender(domain).equals(BridgeInstances.NONE)
+        return verdict == Verdict.SEND || instances.sender(to, "").equals(BridgeInstances.NONE)
                 ? Verdict.SEND
                 : verdict;
     }
@@ -235,58 +388,53 @@ public final class BridgeHandover implements AutoCloseable {
         closed = true;
         subscriptions.forEach(ListenerRegistration::close);
         takeovers.values().forEach(Takeover::stop);
+        poolTakeovers.values().forEach(Takeover::stop);
         records.close();
         guests.close();
     }
 
-    /** The calls of one ended instance. The handover lasts until its timeout, because sessions can still arrive from a failed node. */
+    /**
+     * The calls that one instance has lost. The handover lasts until its timeout, because sessions can still arrive from a failed node. In a
+     * pool, only joins are repeated, and stanzas wait for each call on its own.
+     */
     private final class Calls implements Handover.Subject<Participant> {
+        private final Jid bridge;
         private final String domain;
         private final String former;
+        private final Instant end;
+        private final boolean isInPool;
         /** The connection that has carried each join. A bridge gets a join again only if that connection has failed. */
         private final Map<Participant, ComponentConnectionEntry> sent = new ConcurrentHashMap<>();
 
         private @Nullable ComponentConnectionEntry connection;
         private @Nullable Long connectedNanos;
-        private volatile boolean isDelaying = true;
+        private volatile boolean isDelaying;
 
-        Calls(String domain, String former) {
-            this.domain = domain;
+        Calls(Jid bridge, String former, Instant end) {
+            this.bridge = bridge;
+            this.domain = bridge.domain();
             this.former = former;
+            this.end = end;
+            isInPool = pools.isPool(domain);
+            isDelaying = !isInPool;
+        }
+
+        List<Object> key() {
+            return List.of(domain, former, end);
         }
 
         /** A participant that has joined before an upgrade, or beyond a limit, has no seat. It must be told and counted nevertheless. */
         void addUnrecorded() {
             if (instances.isOrdered(domain)) {
-                joins.forEachConfirmedBy(domain, former, (session, join) -> {
+                joins.forEachConfirmed(domain, (session, join) -> {
                     Jid call = join.address().bare();
-                    if (records.findSeat(call, session.address()) == null
+                    if (join.instance().equals(former)
+                            && instances.endOf(call, former) != null
+                            && records.findSeat(call, session.address()) == null
                             && records.size() < CallRecordStore.MAX_ROWS) {
                         records.update(call, record -> record.onUnrecorded(session.address(), join.address(), former));
                     }
                 });
-            }
-        }
-
-        /** Tells this node's participants that no successor has taken back why they leave their calls. */
-        private void removeParticipants() {
-            AtomicInteger count = new AtomicInteger();
-            joins.forEachConfirmedBy(domain, former, (session, join) -> {
-                count.incrementAndGet();
-                Jid occupant = Objects.requireNonNull(join.occupant());
-                routing()
-                        .withdraw(
-                                session,
-                                Muc.removal(occupant, session.address(), HandoverOutcome.TIMED_OUT.reason()),
-                                former);
-            });
-            if (count.get() > 0) {
-                LOG.warn(
-                        "no instance of {} has taken back {} participants on this node within {} s, so they must join again;"
-                                + " check the logs of its programs and \"xmpp callbridge status\"",
-                        domain,
-                        count,
-                        Handover.TIMEOUT.toSeconds());
             }
         }
 
@@ -298,8 +446,8 @@ public final class BridgeHandover implements AutoCloseable {
         /** The time of the program's start does not count, and the admissions that have timed out during it are repeated at once. */
         @Override
         public @Nullable String successor() {
-            connection = instances.connection(domain);
-            boolean isStarting = instances.isStarting(domain);
+            connection = instances.connection(bridge);
+            boolean isStarting = instances.isStarting(domain, instances.holder(bridge));
             if (connection != null && (connectedNanos == null || isStarting)) {
                 connectedNanos = timers.nanos();
             }
@@ -309,8 +457,8 @@ public final class BridgeHandover implements AutoCloseable {
         /** If the successor has ended too, its own handover includes these participants. */
         @Override
         public List<Participant> waiting() {
-            return instances.hasEndedLast(domain, former)
-                    ? joins.unknownTo(domain, instances.holder(domain))
+            return instances.hasEndedLast(bridge, former)
+                    ? joins.unknownTo(domain, instances.holder(bridge))
                     : List.of();
         }
 
@@ -323,10 +471,10 @@ public final class BridgeHandover implements AutoCloseable {
         }
 
         private void sendJoin(Participant participant) {
-            ComponentConnectionEntry to = instances.connection(domain);
+            ComponentConnectionEntry to = instances.connection(bridge);
             ComponentConnectionEntry earlier = sent.get(participant);
             if (to == null
-                    || !instances.hasEndedLast(domain, former)
+                    || !instances.hasEndedLast(bridge, former)
                     || (earlier != null && instances.isListed(earlier))) {
                 return;
             }
@@ -343,15 +491,16 @@ public final class BridgeHandover implements AutoCloseable {
             if (closed) {
                 return false;
             }
-            boolean isOver = hasTimedOut || instances.endOf(domain, former) == null;
+            boolean isOver = hasTimedOut
+                    || !instances.hasHandover(domain)
+                    || (!isInPool && instances.endOf(bridge, former) == null);
             if (isDelaying && (isOver || isReadyForStanzas(waiting))) {
                 isDelaying = false;
                 routing().advanceQueues();
             }
             if (isOver) {
-                running.remove(List.of(domain, former));
-                removeParticipants();
-                routing().withdrawPresence(domain, former);
+                running.remove(key());
+                withdrawLostCalls(domain);
             }
             return !isOver;
         }
@@ -359,7 +508,7 @@ public final class BridgeHandover implements AutoCloseable {
         /** A connection without a lease gets no joins, so nothing waits for them. */
         private boolean isReadyForStanzas(List<Participant> waiting) {
             return connectedNanos == null
-                    ? instances.sender(domain).equals(BridgeInstances.NONE)
+                    ? instances.sender(bridge, "").equals(BridgeInstances.NONE)
                     : waiting.isEmpty() || timers.nanos() - connectedNanos >= Takeover.MAX_DELAY.toNanos();
         }
     }

@@ -8,30 +8,36 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.Pools;
 
 /**
- * Identifies the successive instances of the call bridges whose calls are handed over. An instance is one session that has held the
- * lease, and all nodes give it the same ID. Stateless and thread-safe.
+ * Identifies the successive instances that have the calls of a bridge. An instance is one session that has held the lease, and all nodes
+ * give it the same ID. In a pool, the methods with an address answer from the {@link CallPlacement} of its call. Stateless and thread-safe.
  */
 public final class BridgeInstances {
-    /** Stands for a component whose calls are not handed over, and for a connection without a lease. */
+    /** Stands for a component whose instances are not told apart, and for a connection without a lease. */
     static final String NONE = "";
 
     private static final String ID_PREFIX = "instance/";
 
     private final Cluster cluster;
     private final ConnectorLeases leases;
+    private final Pools pools;
     private final Predicate<String> hasHandover;
 
     /** @param hasHandover whether a domain belongs to a call bridge with that setting */
-    BridgeInstances(Cluster cluster, ConnectorLeases leases, Predicate<String> hasHandover) {
-        this.cluster = cluster;
-        this.leases = leases;
+    BridgeInstances(Pools pools, Predicate<String> hasHandover) {
+        this.cluster = pools.cluster();
+        this.leases = pools.leases();
+        this.pools = pools;
         this.hasHandover = hasHandover;
     }
 
@@ -44,13 +50,29 @@ public final class BridgeInstances {
         return ID_PREFIX + session.substring(session.indexOf('/') + 1);
     }
 
-    boolean isEnabled(String domain) {
+    private static String sessionOf(String domain, String instance) {
+        return Endpoint.COMPONENT_AUDIENCE
+                + domain
+                + '/'
+                + CallPlacement.withoutRepetition(instance.substring(ID_PREFIX.length()));
+    }
+
+    Pools pools() {
+        return pools;
+    }
+
+    public boolean hasHandover(String domain) {
         return hasHandover.test(domain);
     }
 
-    /** Returns whether the calls of a domain are recorded, and handed over in order. */
+    /** Returns whether the participants of a domain's calls are tracked by instance. */
+    boolean isEnabled(String domain) {
+        return hasHandover(domain) || pools.isPool(domain);
+    }
+
+    /** Returns whether the calls of a domain are recorded, so that they can be handed over in order. */
     boolean isOrdered(String domain) {
-        return cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER && hasHandover.test(domain);
+        return cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER && isEnabled(domain);
     }
 
     /** Returns the session of this cluster that has an address, or null. */
@@ -64,21 +86,47 @@ public final class BridgeInstances {
         return seat.isLocal && bindingOf(seat.user) == null;
     }
 
-    /** Returns the instance to which a stanza that arrives from this domain now belongs, or an empty string. */
-    public String sender(String domain) {
-        if (!isEnabled(domain)) {
+    /** Returns who has the call at an address, and who has had it. A decision does not depend on this read. */
+    Lease leaseOf(Jid address) {
+        return ReadSet.untracked(() -> {
+            if (!pools.isPool(address.domain())) {
+                return leases.of(address.domain());
+            }
+            CallPlacement placement = pools.placements().find(address);
+            return placement == null ? Lease.UNUSED : pools.leaseOf(placement);
+        });
+    }
+
+    /** Returns the ID with which a connector's session acts in the call at an address. */
+    String idAt(Jid address, String session) {
+        CallPlacement placement =
+                pools.isPool(address.domain()) ? pools.placements().find(address) : null;
+        return idOf(placement == null ? session : placement.termOf(session));
+    }
+
+    /**
+     * Returns the instance to which a stanza that arrives from this address now belongs, or an empty string.
+     *
+     * @param session the session that has sent the stanza; any other text if that is not known
+     */
+    public String sender(Jid from, String session) {
+        String domain = from.domain();
+        if (pools.isPool(domain)) {
+            return ConnectorSessions.isSession(session) && session.contains("/") ? idAt(from, session) : holder(from);
+        }
+        if (!hasHandover(domain)) {
             return NONE;
         }
         ComponentConnectionEntry active = cluster.directory().active(domain);
-        return known(domain).stream()
+        return known(from).stream()
                 .filter(each -> active == null || each.equals(of(active)))
                 .findFirst()
                 .orElse(NONE);
     }
 
-    /** Returns every ID that {@link #sender} may have returned for presence that is still valid, newest first. */
-    public List<String> known(String domain) {
-        Lease lease = leases.of(domain);
+    /** Returns the instances that have had the call at an address, newest first, followed by {@link #NONE}. */
+    public List<String> known(Jid address) {
+        Lease lease = leaseOf(address);
         Stream<String> sessions = Stream.concat(
                 Stream.ofNullable(lease.holder()).map(Lease.Holder::session),
                 lease.history().stream().map(Lease.Ending::session));
@@ -86,23 +134,42 @@ public final class BridgeInstances {
                 .toList();
     }
 
-    /** Returns the instance that holds the lease, or {@link #NONE}. */
-    String holder(String domain) {
-        Lease.Holder holder = leases.of(domain).holder();
+    /** Returns the instance that has the call at an address, or {@link #NONE}. */
+    public String holder(Jid address) {
+        Lease.Holder holder = leaseOf(address).holder();
         return holder == null ? NONE : idOf(holder.session());
     }
 
-    /** Returns whether the holder's connector withholds all stanzas until its program has proved that it works. */
-    boolean isStarting(String domain) {
-        Lease.Holder holder = leases.of(domain).holder();
+    /** Returns the current state of an instance's own lease, or null if it has lost that. */
+    Lease.@Nullable Holder ownLease(String domain, String instance) {
+        if (!isInstance(instance)) {
+            return null;
+        }
+        String session = sessionOf(domain, instance);
+        Lease lease = leases.of(domain, session);
+        return lease.isHeldBy(session) ? lease.holder() : null;
+    }
+
+    /** Returns whether an instance's connector withholds all stanzas until its program has proved that it works. */
+    boolean isStarting(String domain, String instance) {
+        Lease.Holder holder = ownLease(domain, instance);
         return holder != null && holder.program() == ProgramState.STARTING;
     }
 
-    /** Returns the connection that receives the bridge's stanzas, or null unless it is one of the holder. */
+    /** Returns the connection that receives the stanzas for an address, or null unless it is one of the holder. */
     @Nullable
-    ComponentConnectionEntry connection(String domain) {
+    ComponentConnectionEntry connection(Jid address) {
+        return connection(address.domain(), holder(address));
+    }
+
+    /** Returns the connection that receives the stanzas of an instance, or null if it gets none now. */
+    @Nullable
+    ComponentConnectionEntry connection(String domain, String instance) {
+        if (pools.isPool(domain)) {
+            return isInstance(instance) ? pools.connectionOf(sessionOf(domain, instance)) : null;
+        }
         ComponentConnectionEntry active = cluster.directory().active(domain);
-        return active != null && of(active).equals(holder(domain)) ? active : null;
+        return active != null && of(active).equals(instance) ? active : null;
     }
 
     static String of(ComponentConnectionEntry connection) {
@@ -114,19 +181,30 @@ public final class BridgeInstances {
         return cluster.directory().attachments(connection.domain()).contains(connection);
     }
 
-    /** Returns when an instance has ended, or null unless it has and another one can continue its calls. */
+    /** Returns when an instance has lost the call at an address, or null if it is not among the latest that have. */
     @Nullable
-    Instant endOf(String domain, String instance) {
-        Lease lease = leases.of(domain);
-        return lease.history().stream()
-                .filter(each -> idOf(each.session()).equals(instance) && isEnabled(domain))
+    Instant endOf(Jid address, String instance) {
+        return leaseOf(address).history().stream()
+                .filter(each -> idOf(each.session()).equals(instance))
                 .map(Lease.Ending::time)
                 .findFirst()
                 .orElse(null);
     }
 
-    boolean hasEndedLast(String domain, String instance) {
-        return leases.of(domain).history().stream()
+    /** Returns whether an instance is in a pool, and is or may be about to become the first owner of a call. */
+    boolean isFirstOwner(Jid call, String instance) {
+        if (!pools.isPool(call.domain()) || ownLease(call.domain(), instance) == null) {
+            return false;
+        }
+        CallPlacement placement = pools.placements().find(call);
+        if (placement != null && idOf(placement.term()).equals(instance)) {
+            return placement.formers().isEmpty();
+        }
+        return placement == null || pools.isChangingOwner(placement);
+    }
+
+    boolean hasEndedLast(Jid address, String instance) {
+        return leaseOf(address).history().stream()
                 .limit(1)
                 .anyMatch(each -> idOf(each.session()).equals(instance));
     }

@@ -45,8 +45,11 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
     /** Delays the presence of a guest that the active instance does not know, for example because it was offline during the handover. */
     @Override
     public @Nullable CompletionStage<?> prepare(UserSession session, Jid to) {
+        // A pool's call may have no instance yet, so its queue does this.
         ComponentConnectionEntry connection =
-                instances.isEnabled(to.domain()) ? instances.connection(to.domain()) : null;
+                instances.hasHandover(to.domain()) && !instances.pools().isPool(to.domain())
+                        ? instances.connection(to)
+                        : null;
         CompletableFuture<?> answer =
                 connection == null ? null : guests.readmit(session.address().bareJid(), connection);
         return answer == null || answer.isDone() ? null : answer;
@@ -64,7 +67,7 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
                 joins.stream().filter(each -> each.isReplacedBy(to)).findFirst().orElse(null);
         joins.remove(earlier);
         if (isKept) {
-            ComponentConnectionEntry connection = instances.connection(to.domain());
+            ComponentConnectionEntry connection = instances.connection(to);
             joins.add(CallJoin.of(
                     presence, earlier, connection == null ? BridgeInstances.NONE : BridgeInstances.of(connection)));
             int chars = encode(joins).length();
@@ -86,12 +89,16 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
                 .toList();
     }
 
-    /** Notes that a session has received a presence, which may confirm or end a join. */
-    public void onReceived(UserSession session, Presence presence) {
+    /**
+     * Notes that a session has received a presence, which may confirm or end a join.
+     *
+     * @param senderSession see {@link BridgeInstances#sender}
+     */
+    public void onReceived(UserSession session, Presence presence, String senderSession) {
         List<CallJoin> joins = bySession.get(session);
         Jid from = presence.from();
         if (joins != null && from != null) {
-            String sender = instances.sender(from.domain());
+            String sender = instances.sender(from, senderSession);
             save(
                     session,
                     joins.stream().map(each -> each.after(presence, sender)).toList());
@@ -119,15 +126,21 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
         return joins.stream().map(CallJoin::encode).collect(Collectors.joining("\n"));
     }
 
-    /** Reports the confirmed joins that only this instance knows. Thread-safe. */
-    void forEachConfirmedBy(String domain, String instance, BiConsumer<UserSession, CallJoin> action) {
+    /** Reports the joins that an instance of a bridge has confirmed. Thread-safe. */
+    void forEachConfirmed(String domain, BiConsumer<UserSession, CallJoin> action) {
         bySession.forEach((session, joins) -> joins.stream()
                 .filter(join -> join.address().domain().equals(domain)
-                        && join.instance().equals(instance)
+                        && BridgeInstances.isInstance(join.instance())
                         && join.occupant() != null
                         && Muc.isJoin(join.presence())
                         && !session.isSuperseded())
                 .forEach(join -> action.accept(session, join)));
+    }
+
+    /** Returns whether a bridge has confirmed a session's join from this address. Thread-safe. */
+    boolean isConfirmedAs(UserSession session, Jid occupant) {
+        return bySession.getOrDefault(session, List.of()).stream()
+                .anyMatch(join -> occupant.equals(join.occupant()) && Muc.isJoin(join.presence()));
     }
 
     /** Returns the presence with which a session would join a call now, or null if it has left. */

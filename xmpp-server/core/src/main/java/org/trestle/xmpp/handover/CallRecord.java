@@ -87,6 +87,18 @@ final class CallRecord {
         }
     }
 
+    /** Begins a new call at this address, which has none of the earlier participants. */
+    void restart(String owner) {
+        seats.keySet().forEach(this::onDeparture);
+        pending.clear();
+        open(owner);
+    }
+
+    /** Returns whether a successor has decided about every participant. */
+    boolean isCompleteAt(String successor) {
+        return isOpenAt(successor) && seats().stream().noneMatch(seat -> seat.isAwaitedBy(successor));
+    }
+
     private Seat seatOrNew(Jid user, Jid address, String at) {
         if (instance.isEmpty()) {
             instance = at;

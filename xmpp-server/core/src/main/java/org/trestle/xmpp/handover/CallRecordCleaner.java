@@ -4,17 +4,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.connector.ProgramState;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
  * Deletes the seats that no instance needs any more. The node with a bridge's connection does this, or every node if there is none.
  *
- * @param isHeld whether the presence from an instance of a domain is still valid
+ * @param isHeld whether the presence from an instance of a call is still valid
  */
 record CallRecordCleaner(
         Cluster cluster,
@@ -22,7 +27,7 @@ record CallRecordCleaner(
         BridgeInstances instances,
         ConnectorLeases leases,
         Timers timers,
-        BiPredicate<String, String> isHeld) {
+        BiPredicate<Jid, String> isHeld) {
     static final Duration INTERVAL = Duration.ofSeconds(30);
 
     /** An instance that is still working this long after a stanza was sent to it has read that stanza. */
@@ -39,7 +44,7 @@ record CallRecordCleaner(
         }
         Duration retention = records.size() > CallRecordStore.MAX_ROWS / 2 ? RETENTION_WHEN_FULL : RETENTION;
         for (CallRecord call : records.all("")) {
-            ComponentConnectionEntry connection = instances.connection(call.call.domain());
+            ComponentConnectionEntry connection = instances.connection(call.call);
             if (connection == null || connection.node().equals(cluster.self())) {
                 records.update(call.call, current -> clean(current, retention));
             }
@@ -52,34 +57,50 @@ record CallRecordCleaner(
             call.seats().clear();
             return;
         }
-        Lease lease = leases.of(domain);
+        Lease lease = instances.leaseOf(call.call);
         Lease.Holder holder = lease.holder();
         Instant now = timers.confirmedNow();
         Instant readLimit = now.minus(READ_TIME);
-        boolean isWorking = holder != null
-                && holder.since().isBefore(readLimit)
-                && !holder.isOverdue()
-                && !holder.isUnresponsive()
-                && holder.program() != ProgramState.STARTING
-                && call.isOpenAt(instances.holder(domain));
+        List<String> working = instances.pools().isPool(domain)
+                ? leases.poolOf(domain).values().stream()
+                        .flatMap(each -> nameIfWorking(each.holder(), readLimit))
+                        .toList()
+                : nameIfWorking(call.isOpenAt(instances.holder(call.call)) ? holder : null, readLimit)
+                        .toList();
         List<String> standbys =
                 lease.standbyInstances().stream().map(Lease.Instance::name).toList();
         call.expireRequests(readLimit);
         for (Seat seat : call.seats()) {
             if (seat.state != Seat.State.LEFT) {
-                if (instances.hasSessionEnded(seat) || (holder == null && !isHeld.test(domain, seat.instance))) {
+                if (instances.hasSessionEnded(seat) || (holder == null && !isHeld.test(call.call, seat.instance))) {
                     call.onDeparture(seat.user);
                 }
             } else if (seat.changed.isBefore(readLimit)) {
                 boolean hasExpired = seat.changed.isBefore(now.minus(retention));
-                seat.knownTo.removeIf(name -> (isWorking
-                                && holder != null
-                                && name.equals(holder.instance().name()))
-                        || (hasExpired && !standbys.contains(name)));
+                seat.knownTo.removeIf(name -> working.contains(name) || (hasExpired && !standbys.contains(name)));
             }
         }
         call.seats()
-                .removeIf(seat ->
-                        seat.state == Seat.State.LEFT && seat.knownTo.isEmpty() && seat.changed.isBefore(readLimit));
+                .removeIf(seat -> seat.state == Seat.State.LEFT
+                        && seat.knownTo.isEmpty()
+                        && seat.changed.isBefore(readLimit)
+                        && !(instances.pools().isPool(domain) && hasPresenceIn(call.call, seat)));
+    }
+
+    private static Stream<String> nameIfWorking(Lease.@Nullable Holder holder, Instant readLimit) {
+        return Stream.ofNullable(holder)
+                .filter(each -> each.since().isBefore(readLimit)
+                        && !each.isOverdue()
+                        && !each.isUnresponsive()
+                        && each.program() != ProgramState.STARTING)
+                .map(each -> each.instance().name());
+    }
+
+    /** A user whom the bridge has removed may never withdraw its presence. Only the seat then tells {@link CallParticipants} that it has left. */
+    private boolean hasPresenceIn(Jid call, Seat seat) {
+        Binding session = instances.bindingOf(seat.user);
+        return session != null
+                && SessionAvailabilityCodec.components(session).stream()
+                        .anyMatch(each -> each.bare().equals(call));
     }
 }

@@ -20,13 +20,11 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 
 /**
@@ -48,7 +46,7 @@ public final class CallRecordStore {
     }
 
     private final Cluster cluster;
-    private final ConnectorLeases leases;
+    private final BridgeInstances instances;
     private final Timers timers;
     private final BackgroundTaskHealth health;
     /** The next batch of each call that has a commit in flight. The map guards the batches and their total size. */
@@ -57,9 +55,9 @@ public final class CallRecordStore {
     private int queuedUpdates;
     private volatile boolean closed;
 
-    CallRecordStore(Cluster cluster, ConnectorLeases leases, Timers timers, MeterRegistry registry) {
+    CallRecordStore(Cluster cluster, BridgeInstances instances, Timers timers, MeterRegistry registry) {
         this.cluster = cluster;
-        this.leases = leases;
+        this.instances = instances;
         this.timers = timers;
         this.health = new BackgroundTaskHealth("call-records", registry);
     }
@@ -218,7 +216,7 @@ public final class CallRecordStore {
             if (!Arrays.equals(earlier, FORMAT.write(seat::write))) {
                 boolean hadLeft = earlier != null && FORMAT.read(earlier, Seat::read).state == Seat.State.LEFT;
                 if (!hadLeft || seat.state != Seat.State.LEFT) {
-                    lease = lease == null ? ReadSet.untracked(() -> leases.of(call.domain())) : lease;
+                    lease = lease == null ? instances.leaseOf(call) : lease;
                     seat.touch(lease, now);
                 }
                 change.put(TABLE, prefix + seat.user, FORMAT.write(seat::write));

@@ -60,7 +60,7 @@ public final class CallRecorder {
         } else if (stanza instanceof Presence presence && presence.isAvailability()) {
             boolean isUpdating = records.isUpdating(call);
             Seat seat = records.findSeat(call, user);
-            String at = BridgeInstances.idOf(recipient.sessionId());
+            String at = instances.idAt(call, recipient.sessionId());
             if (presence.type() == Presence.Type.UNAVAILABLE) {
                 if (seat != null || isUpdating) {
                     records.update(call, record -> record.onDeparture(user));
@@ -69,7 +69,10 @@ public final class CallRecorder {
                     && (seat == null ? admitsSeat(user) : isUpdating || !seat.isPresentAt(at))) {
                 String password = Muc.passwordOf(presence);
                 boolean isLocal = instances.bindingOf(user) != null;
-                update(call, at, record -> record.onJoin(user, to, password, isLocal, at));
+                update(call, at, record -> {
+                    restartIfNew(record, at);
+                    record.onJoin(user, to, password, isLocal, at);
+                });
             }
         }
     }
@@ -124,15 +127,15 @@ public final class CallRecorder {
         if (from == null || user == null || !isRecorded(sender, from)) {
             return true;
         }
-        String at = BridgeInstances.idOf(sender.sessionId());
         CompletableFuture<?> committed = null;
         boolean isRouted = true;
         if (stanza instanceof Presence presence) {
+            String at = instances.idAt(from, sender.sessionId());
             isRouted = !confirmsEarlierDeparture(presence, from, user, at);
             committed = isRouted ? onPresence(presence, from, user, at) : null;
         } else if (stanza instanceof Iq iq && !iq.isRequest() && from.resource() == null) {
             isRouted = !iq.id().startsWith(CallReplay.ID_PREFIX);
-            committed = onResponse(iq.id(), !iq.isError(), from, user, at);
+            committed = onResponse(iq.id(), !iq.isError(), from, user, sender.sessionId());
         }
         if (committed != null && !committed.isDone()) {
             sender.deferOnlyAckUntil(committed);
@@ -169,6 +172,7 @@ public final class CallRecorder {
                 return;
             }
             if (isAvailable) {
+                restartIfNew(record, at);
                 record.onConfirmed(user, from, status, isLocal, at);
             } else {
                 record.onRemoved(user, status, at);
@@ -176,8 +180,10 @@ public final class CallRecorder {
         });
     }
 
-    private @Nullable CompletableFuture<?> onResponse(String id, boolean isAccepted, Jid call, Jid user, String at) {
+    private @Nullable CompletableFuture<?> onResponse(
+            String id, boolean isAccepted, Jid call, Jid user, String session) {
         if (id.startsWith(CallReplay.ID_PREFIX)) {
+            String at = instances.idAt(call, session);
             return update(call, at, record -> {
                 if (!record.isOpenAt(at)) {
                     (isAccepted ? record.accepted : record.refused).add(id);
@@ -194,16 +200,24 @@ public final class CallRecorder {
 
     /** Ignores a connector that has no lease. A former instance's late stanzas do not count once the call is open on its successor. */
     private CompletableFuture<?> update(Jid call, String at, Consumer<CallRecord> update) {
-        if (!instances.known(call.domain()).contains(at)) {
+        if (!instances.known(call).contains(at) && !instances.isFirstOwner(call, at)) {
             return CompletableFuture.completedFuture(null);
         }
         return records.update(call, record -> {
-            if (instances.known(call.domain()).stream()
-                    .takeWhile(each -> !each.equals(at) && !each.equals(BridgeInstances.NONE))
-                    .noneMatch(record::isOpenAt)) {
+            if (instances.isFirstOwner(call, at)
+                    || instances.known(call).stream()
+                            .takeWhile(each -> !each.equals(at) && !each.equals(BridgeInstances.NONE))
+                            .noneMatch(record::isOpenAt)) {
                 update.accept(record);
             }
         });
+    }
+
+    /** A pool's new call has no takeover, although the record of an earlier call at its address may remain. */
+    private void restartIfNew(CallRecord record, String at) {
+        if (!record.isOpenAt(at) && instances.isFirstOwner(record.call, at)) {
+            record.restart(at);
+        }
     }
 
     private boolean isRecorded(Endpoint bridge, Jid call) {

@@ -71,7 +71,7 @@ final class CallReplay {
         this.services = services;
         this.takeover = takeover;
         this.connection = connection;
-        this.successor = BridgeInstances.of(connection);
+        this.successor = takeover.successor();
         this.call = call;
         this.startNanos = services.timers().nanos();
     }
@@ -82,7 +82,7 @@ final class CallReplay {
             return true;
         }
         CallRecord record = services.records().find(call);
-        if (record == null) {
+        if (record == null || !takeover.covers(call)) {
             return false;
         }
         if (!hasSentDepartures) {
@@ -161,7 +161,7 @@ final class CallReplay {
             if (!seat.isLocal) {
                 return HandoverOutcome.NOT_REPEATABLE;
             }
-            return services.isHeld().test(call.domain(), seat.instance) ? null : HandoverOutcome.TIMED_OUT;
+            return services.isHeld().test(call, seat.instance) ? null : HandoverOutcome.TIMED_OUT;
         }
         Long requested = roleRequestNanos.get(seat.user);
         return seat.hasHigherRole() && requested != null && hasPassed(requested, CORRECTION_TIMEOUT)

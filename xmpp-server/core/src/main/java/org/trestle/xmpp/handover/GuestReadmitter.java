@@ -60,13 +60,13 @@ public final class GuestReadmitter implements AutoCloseable {
     }
 
     /** Returns whether an account needs no admission by the instance of this connection, or has it. */
-    boolean isAdmitted(Jid user, ComponentConnectionEntry connection) {
+    public boolean isAdmitted(Jid user, ComponentConnectionEntry connection) {
         Admission admission = store.find(user.bare().toString(), connection.domain());
         return admission == null || admission.instance().equals(BridgeInstances.of(connection));
     }
 
     /** Asks for the admission if it is missing. The result completes when it has been granted, or after a timeout. */
-    CompletableFuture<?> readmit(Jid user, ComponentConnectionEntry connection) {
+    public CompletableFuture<?> readmit(Jid user, ComponentConnectionEntry connection) {
         Jid account = user.bare();
         String guest = account.toString();
         Admission admission = store.find(guest, connection.domain());
@@ -99,13 +99,12 @@ public final class GuestReadmitter implements AutoCloseable {
         }
         String[] id = response.id().substring(ID_PREFIX.length() + 1).split("\\.", 2);
         String guest = id[0] + '@' + response.to();
-        String instance = instances.holder(bridge.domain());
         Admission earlier = store.find(guest, bridge.domain());
         if (earlier != null
                 && id.length == 2
-                && id[1].equals(instance)
-                && !earlier.instance().equals(instance)) {
-            health.watch(store.put(guest, new Admission(earlier.bridge(), instance, earlier.request())));
+                && instances.ownLease(bridge.domain(), id[1]) != null
+                && !earlier.instance().equals(id[1])) {
+            health.watch(store.put(guest, new Admission(earlier.bridge(), id[1], earlier.request())));
         }
     }
 

@@ -2,10 +2,15 @@ package org.trestle.xmpp.handover;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
 import org.trestle.cluster.api.Tables;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.placement.CallPlacement;
 
 /**
  * The result of the handover to one instance, in the whole cluster. It is complete for a minute after the handover.
@@ -16,10 +21,25 @@ import org.trestle.xmpp.lease.Lease;
 public record HandoverReport(Map<HandoverOutcome, Integer> outcomes, int waiting) {
     /** Reads the current state from this node's tables. */
     public static HandoverReport of(Tables tables, String domain, Lease.Holder successor) {
-        String instance = BridgeInstances.idOf(successor.session());
+        return of(CallRecordStore.read(tables, domain), call -> BridgeInstances.idOf(successor.session()));
+    }
+
+    /** Reads the state of these calls of a pool at their present owners. */
+    public static HandoverReport of(Tables tables, List<CallPlacement> placements) {
+        Map<Jid, String> owners = new HashMap<>();
+        placements.forEach(each -> owners.put(each.call(), BridgeInstances.idOf(each.term())));
+        return of(
+                CallRecordStore.read(tables, "").stream()
+                        .filter(each -> owners.containsKey(each.call))
+                        .toList(),
+                call -> Objects.requireNonNull(owners.get(call)));
+    }
+
+    static HandoverReport of(List<CallRecord> calls, Function<Jid, String> successors) {
         Map<HandoverOutcome, Integer> outcomes = new EnumMap<>(HandoverOutcome.class);
         int waiting = 0;
-        for (CallRecord call : CallRecordStore.read(tables, domain)) {
+        for (CallRecord call : calls) {
+            String instance = successors.apply(call.call);
             for (Seat seat : call.seats()) {
                 if (seat.isAwaitedBy(instance)
                         || seat.hasOtherRole()

@@ -8,7 +8,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 
 /** The parts of XEP-0045 that a handover reads and writes. */
-final class Muc {
+public final class Muc {
     static final String NAMESPACE = "http://jabber.org/protocol/muc";
     static final String USER = NAMESPACE + "#user";
     static final String ADMIN = NAMESPACE + "#admin";
@@ -70,7 +70,7 @@ final class Muc {
     }
 
     /** Returns whether an available presence can make its sender a participant. Old clients omit the MUC element. */
-    static boolean isJoin(Presence presence) {
+    public static boolean isJoin(Presence presence) {
         Jid to = presence.to();
         return to != null
                 && to.local() != null

@@ -3,8 +3,11 @@ package org.trestle.xmpp.handover;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
@@ -20,7 +24,7 @@ import org.trestle.xmpp.handover.BridgeHandover.Verdict;
 import org.trestle.xmpp.lease.Lease;
 
 /**
- * One node's part in the takeover of a bridge's calls by one instance. Every node keeps its users' stanzas from the calls that have not
+ * One node's part in the takeover of a bridge's calls by one instance, or in a pool, of those that the instance has been given together. Every node keeps its users' stanzas from the calls that have not
  * been rebuilt, and the node with the instance's connection runs the {@link CallReplay}s. The rounds never overlap.
  */
 final class Takeover {
@@ -32,7 +36,7 @@ final class Takeover {
     /** This limits the joins that are fetched and sent at once. */
     private static final int MAX_NEW_CALLS_PER_ROUND = 100;
 
-    /** @param isHeld whether the presence from an instance of a domain is still valid */
+    /** @param isHeld whether the presence from an instance of a call is still valid */
     record Services(
             Cluster cluster,
             CallRecordStore records,
@@ -41,12 +45,13 @@ final class Takeover {
             JoinFetcher joins,
             BridgeHandover.Routing routing,
             Timers timers,
-            BiPredicate<String, String> isHeld) {}
+            BiPredicate<Jid, String> isHeld) {}
 
     private final Services services;
     private final String domain;
     private final Lease.Holder holder;
     private final String successor;
+    private final boolean isInPool;
     private final Map<Jid, CallReplay> replays = new HashMap<>();
     /** The calls that the next round must look at. */
     private final Set<Jid> unfinished = ConcurrentHashMap.newKeySet();
@@ -67,6 +72,27 @@ final class Takeover {
         this.domain = domain;
         this.holder = holder;
         this.successor = BridgeInstances.idOf(holder.session());
+        this.isInPool = services.instances().pools().isPool(domain);
+    }
+
+    String successor() {
+        return successor;
+    }
+
+    boolean isOver() {
+        return isOver;
+    }
+
+    /** Returns whether a call belongs to this takeover. Thread-safe. */
+    boolean covers(Jid call) {
+        Lease.Holder owner = isInPool ? services.instances().leaseOf(call).holder() : holder;
+        return owner != null && isOf(owner) && owner.since().equals(holder.since());
+    }
+
+    private List<CallRecord> calls() {
+        return services.records().all(domain).stream()
+                .filter(each -> covers(each.call))
+                .toList();
     }
 
     boolean isOf(Lease.Holder other) {
@@ -74,7 +100,11 @@ final class Takeover {
     }
 
     void start() {
-        services.timers().after(Duration.ZERO, this::runRound);
+        // No node may take a pool's successor for a fenced instance. The grant of a lease has waited for that already.
+        CompletionStage<?> known = isInPool
+                ? services.cluster().tables().awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS)
+                : CompletableFuture.completedFuture(null);
+        known.whenComplete((applied, failure) -> services.timers().after(Duration.ZERO, this::runRound));
     }
 
     void stop() {
@@ -83,7 +113,7 @@ final class Takeover {
 
     /** Thread-safe. */
     void onChanged(Jid call) {
-        if (!isOver) {
+        if (!isOver && covers(call)) {
             unfinished.add(call);
         }
     }
@@ -111,12 +141,14 @@ final class Takeover {
     /** Returns whether another round must follow. */
     private boolean advance() {
         BridgeInstances instances = services.instances();
-        if (!instances.isOrdered(domain) || !instances.holder(domain).equals(successor)) {
+        if (!instances.isOrdered(domain)
+                || instances.ownLease(domain, successor) == null
+                || instances.pools().isPool(domain) != isInPool) {
             return false;
         }
-        ComponentConnectionEntry connection = instances.connection(domain);
+        ComponentConnectionEntry connection = instances.connection(domain, successor);
         if (connection == null
-                || instances.isStarting(domain)
+                || instances.isStarting(domain, successor)
                 || !services.cluster().serving()) {
             readyNanos = null;
         } else if (readyNanos == null) {
@@ -140,9 +172,7 @@ final class Takeover {
     }
 
     private boolean isComplete() {
-        return services.records().all(domain).stream()
-                .allMatch(call -> call.isOpenAt(successor)
-                        && call.seats().stream().noneMatch(seat -> seat.isAwaitedBy(successor)));
+        return calls().stream().allMatch(call -> call.isCompleteAt(successor));
     }
 
     private void replay(ComponentConnectionEntry connection) {
@@ -150,7 +180,7 @@ final class Takeover {
             // What was sent over the previous connection may have been lost with it.
             replayedOver = connection;
             replays.clear();
-            services.records().all(domain).forEach(call -> unfinished.add(call.call));
+            calls().forEach(call -> unfinished.add(call.call));
         }
         int limit = replays.size() + MAX_NEW_CALLS_PER_ROUND;
         for (Jid call : new HashSet<>(unfinished)) {
@@ -165,7 +195,7 @@ final class Takeover {
     }
 
     private void observeProgress() {
-        HandoverReport report = HandoverReport.of(services.cluster().tables(), domain, holder);
+        HandoverReport report = HandoverReport.of(calls(), call -> successor);
         if (report.waiting() < fewestWaiting) {
             fewestWaiting = report.waiting();
             progressNanos = services.timers().nanos();

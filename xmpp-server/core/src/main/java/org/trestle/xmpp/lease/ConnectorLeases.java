@@ -4,7 +4,9 @@ import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -12,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
@@ -20,6 +23,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -31,7 +35,7 @@ import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.Jid;
 
 /**
- * The table of {@link Lease}s, by a component's domain or a service account's full JID. Every change is conditional on the row
+ * The table of {@link Lease}s, by their {@link LeaseAddress}es. Every change is conditional on the row
  * that it was derived from, so no timeout can give an address two holders. A standby is first invited, and gets the lease only when
  * its {@link Readiness} suffices, so a holder is never replaced by a program that does not work. Thread-safe.
  */
@@ -67,6 +71,11 @@ public final class ConnectorLeases {
 
     private record LastRequest(long nanos, boolean wasIsolated) {}
 
+    private record DecodedPool(List<Row> rows, Map<String, Lease> leases) {}
+
+    /** Every stanza for a pool needs its leases, so they are decoded only when a row has changed. */
+    private final Map<String, DecodedPool> pools = new ConcurrentHashMap<>();
+
     private final Cluster cluster;
     private final Timers timers;
     private final Map<String, Map<Lease.Standby, LastRequest>> lastRequests = new ConcurrentHashMap<>();
@@ -94,6 +103,44 @@ public final class ConnectorLeases {
         return Lease.of(cluster.tables().get(TABLE, address));
     }
 
+    /** Returns the lease that a session of this JID holds or has held. Without one, it returns the lease of the JID itself. */
+    public Lease of(String jid, String session) {
+        String address = addressInPool(jid, session);
+        return address == null ? of(jid) : poolOf(jid).getOrDefault(address, Lease.UNUSED);
+    }
+
+    /** Returns the address of the lease that a session holds or has held in the pool at this JID, or null. */
+    public @Nullable String addressInPool(String jid, String session) {
+        for (Map.Entry<String, Lease> each : poolOf(jid).entrySet()) {
+            if (each.getValue().isHeldBy(session) || each.getValue().wasHeldBy(session)) {
+                return each.getKey();
+            }
+        }
+        return null;
+    }
+
+    /** Returns the leases of a pool's instances by their addresses, in order. A decision does not depend on this read. */
+    public Map<String, Lease> poolOf(String jid) {
+        List<Row> rows = isComponent(jid)
+                ? ReadSet.untracked(() -> cluster.tables().rows(TABLE, LeaseAddress.inPool(jid, "")))
+                : List.of();
+        if (rows.isEmpty()) {
+            pools.remove(jid);
+            return Map.of();
+        }
+        DecodedPool known = pools.get(jid);
+        if (known == null || !known.rows.equals(rows)) {
+            known = new DecodedPool(rows, decode(rows));
+            pools.put(jid, known);
+        }
+        return known.leases;
+    }
+
+    /** Returns whether the lease of a JID, or that of any instance in its pool, matches. */
+    public boolean hasLease(String jid, Predicate<Lease> condition) {
+        return poolOf(jid).values().stream().anyMatch(condition) || condition.test(of(jid));
+    }
+
     /** Returns the session that has a service account's address, with or without the lease. Returns null for a component. */
     public @Nullable Binding bindingOf(String address) {
         int slash = address.indexOf('/');
@@ -104,9 +151,13 @@ public final class ConnectorLeases {
 
     /** Returns the leases in the order of their addresses. */
     public Map<String, Lease> all() {
+        return decode(cluster.tables().rows(TABLE));
+    }
+
+    private static Map<String, Lease> decode(List<Row> rows) {
         Map<String, Lease> all = new LinkedHashMap<>();
-        cluster.tables().rows(TABLE).forEach(row -> all.put(row.key(), Lease.of(row)));
-        return all;
+        rows.forEach(row -> all.put(row.key(), Lease.of(row)));
+        return Collections.unmodifiableMap(all);
     }
 
     /** Returns whether an instance other than this session waits for the address, or has taken it over. */
@@ -119,7 +170,10 @@ public final class ConnectorLeases {
     public ListenerRegistration onEnded(BiConsumer<String, String> listener) {
         return cluster.tables().watch(TABLE, (before, after) -> {
             Lease.Holder former = Lease.of(before).holder();
-            if (before != null && former != null && !Lease.of(after).isHeldBy(former.session())) {
+            if (before != null
+                    && former != null
+                    && !Lease.of(after).isHeldBy(former.session())
+                    && !hasLease(LeaseAddress.jidOf(before.key()), each -> each.isHeldBy(former.session()))) {
                 listener.accept(before.key(), former.session());
             }
         });
@@ -272,7 +326,13 @@ public final class ConnectorLeases {
      *
      * @param pings null if the connector does not know that
      */
-    public CompletionStage<Lease> report(String address, String link, ProgramState program, @Nullable PingHabit pings) {
+    public CompletionStage<Lease> report(String jid, String link, ProgramState program, @Nullable PingHabit pings) {
+        String address = poolOf(jid).entrySet().stream()
+                .filter(each -> each.getValue().holder() != null
+                        && each.getValue().holder().link().equals(link))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse(jid);
         return update(address, lease -> {
             Lease.Holder holder = lease.holder();
             if (holder == null || !holder.link().equals(link)) {
@@ -333,6 +393,35 @@ public final class ConnectorLeases {
     /** Stops expecting a standby for this address, until another one waits. */
     public CompletionStage<Lease> retireStandby(String address) {
         return update(address, lease -> lease.withPairing(lease.pairing().withStandbySeen(null)));
+    }
+
+    /**
+     * Lets a holder continue under another address, because its bridge has become a pool or has ceased to be one. If that address has a
+     * holder, the lease ends instead.
+     */
+    public CompletionStage<?> transfer(String from, String to) {
+        return OptimisticUpdate.commit(
+                change -> cluster.tables().commitInEpoch(cluster.self(), change),
+                () -> new OptimisticUpdate.Plan<>(planTransfer(from, to), true),
+                () -> new ClusterUnavailableException("the lease of " + from + " keeps changing; try again"));
+    }
+
+    private @Nullable Change planTransfer(String from, String to) {
+        Lease source = of(from);
+        Lease target = of(to);
+        Lease.Holder holder = source.holder();
+        if (holder == null) {
+            return null;
+        }
+        if (target.holder() != null) {
+            return write(from, source.vacated(Lease.Cause.SWITCHED, timers.now(), ""), Change.ANY);
+        }
+        Lease moved = target.withHolder(holder)
+                .withPairing(source.pairing().withSwitch(null).withStandbySeen(null));
+        return Change.of()
+                .add(write(from, Lease.UNUSED, Change.ANY))
+                .add(write(to, moved, Change.ANY))
+                .build();
     }
 
     /** Deletes the history of an address that no instance uses. */

@@ -27,16 +27,25 @@ import org.trestle.protocol.connector.ProgramState;
  */
 public record Lease(
         @Nullable Holder holder, String successor, List<Standby> standbys, List<Ending> history, Pairing pairing) {
-    static final Lease UNUSED = new Lease(null, "", List.of(), List.of(), Pairing.NONE);
+    public static final Lease UNUSED = new Lease(null, "", List.of(), List.of(), Pairing.NONE);
 
     /** How long an address may be without its standby. A program that cannot wait for its handshake restarts within that time. */
     public static final Duration STANDBY_RETURN_TIME = Duration.ofSeconds(30);
 
-    private static final int MAX_HISTORY = 5;
+    public static final int MAX_HISTORY = 5;
     private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
 
     /** A connector, and the IP address from which it has connected. */
-    public record Instance(String name, String host) {}
+    public record Instance(String name, String host) {
+        public void write(DataOutputStream out) throws IOException {
+            out.writeUTF(name);
+            out.writeUTF(host);
+        }
+
+        public static Instance read(DataInputStream in) throws IOException {
+            return new Instance(in.readUTF(), in.readUTF());
+        }
+    }
 
     /**
      * @param session the ID of the client's or component's session
@@ -75,6 +84,18 @@ public record Lease(
         public Ending {
             time = time.truncatedTo(ChronoUnit.MILLIS); // An ending must equal its stored form.
         }
+
+        public void write(DataOutputStream out) throws IOException {
+            instance.write(out);
+            out.writeUTF(session);
+            out.writeLong(time.toEpochMilli());
+            out.writeUTF(cause.name());
+        }
+
+        public static Ending read(DataInputStream in) throws IOException {
+            return new Ending(
+                    Instance.read(in), in.readUTF(), Instant.ofEpochMilli(in.readLong()), Cause.valueOf(in.readUTF()));
+        }
     }
 
     /** Why a holder has lost the lease. Rows store these names. */
@@ -95,7 +116,15 @@ public record Lease(
     }
 
     public boolean wasHeldBy(String session) {
-        return history.stream().anyMatch(each -> each.session.equals(session));
+        return endingOf(session) != null;
+    }
+
+    /** Returns how this session has lost the lease, or null if it is not among the latest holders that have. */
+    public @Nullable Ending endingOf(String session) {
+        return history.stream()
+                .filter(each -> each.session.equals(session))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Returns whether an instance is active, or about to be. */
@@ -136,7 +165,7 @@ public record Lease(
         return holder != null && !successor.isEmpty();
     }
 
-    Lease yieldingTo(String next) {
+    public Lease yieldingTo(String next) {
         return new Lease(holder, next, standbys, history, pairing.withSwitch(null));
     }
 
@@ -177,7 +206,7 @@ public record Lease(
         return ENCODING.write(out -> {
             out.writeBoolean(holder != null);
             if (holder != null) {
-                write(out, holder.instance);
+                holder.instance.write(out);
                 out.writeUTF(holder.link);
                 out.writeUTF(holder.session);
                 out.writeLong(holder.since.toEpochMilli());
@@ -187,15 +216,12 @@ public record Lease(
             out.writeUTF(successor);
             out.writeByte(standbys.size());
             for (Standby standby : standbys) {
-                write(out, standby.instance);
+                standby.instance.write(out);
                 out.writeUTF(standby.node.value());
             }
             out.writeByte(history.size());
             for (Ending ending : history) {
-                write(out, ending.instance);
-                out.writeUTF(ending.session);
-                out.writeLong(ending.time.toEpochMilli());
-                out.writeUTF(ending.cause.name());
+                ending.write(out);
             }
             boolean hasPairing = !pairing.equals(Pairing.NONE);
             if (holder != null && (hasPairing || holder.program != ProgramState.UNKNOWN)) {
@@ -214,7 +240,7 @@ public record Lease(
     private static Lease read(DataInputStream in) throws IOException {
         Holder holder = in.readBoolean()
                 ? new Holder(
-                        readInstance(in),
+                        Instance.read(in),
                         in.readUTF(),
                         in.readUTF(),
                         Instant.ofEpochMilli(in.readLong()),
@@ -225,25 +251,15 @@ public record Lease(
         String successor = in.readUTF();
         List<Standby> standbys = new ArrayList<>();
         for (int left = in.readUnsignedByte(); left > 0; left--) {
-            standbys.add(new Standby(readInstance(in), new NodeId(in.readUTF())));
+            standbys.add(new Standby(Instance.read(in), new NodeId(in.readUTF())));
         }
         List<Ending> history = new ArrayList<>();
         for (int left = in.readUnsignedByte(); left > 0; left--) {
-            history.add(new Ending(
-                    readInstance(in), in.readUTF(), Instant.ofEpochMilli(in.readLong()), Cause.valueOf(in.readUTF())));
+            history.add(Ending.read(in));
         }
         if (holder != null && in.available() > 0) {
             holder = holder.withProgram(ProgramState.valueOf(in.readUTF()));
         }
         return new Lease(holder, successor, standbys, history, in.available() > 0 ? Pairing.read(in) : Pairing.NONE);
-    }
-
-    private static void write(DataOutputStream out, Instance instance) throws IOException {
-        out.writeUTF(instance.name);
-        out.writeUTF(instance.host);
-    }
-
-    private static Instance readInstance(DataInputStream in) throws IOException {
-        return new Instance(in.readUTF(), in.readUTF());
     }
 }

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.policy;
 
 import org.trestle.base.budget.LimitedResource;
+import org.trestle.cluster.api.StateBudgets;
 
 /** The budgets of client sessions and of stanza routing. */
 public final class SessionBudgets {
@@ -23,6 +24,11 @@ public final class SessionBudgets {
     public static final LimitedResource PRESENCE_TRACKING = LimitedResource.bytes(
                     "presence-tracking", "tracking which sessions have seen whose presence", LimitedResource.MORE_HEAP)
             .withHeap(3, 3);
+    public static final LimitedResource CALL_PLACEMENTS = LimitedResource.count(
+                    "call-placements",
+                    "calls that this node has placed in pools",
+                    "look for clients that join many calls with \"xmpp sessions\", or " + LimitedResource.MORE_HEAP)
+            .setBy(StateBudgets.SETTING);
     public static final LimitedResource SESSIONS = LimitedResource.count(
                     "sessions",
                     "client sessions",

@@ -1,7 +1,9 @@
 package org.trestle.xmpp.route;
 
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -57,13 +59,6 @@ record HandoverRouting(
         router.route(stanza, null);
     }
 
-    @Override
-    public void withdraw(UserSession session, Presence unavailable, String instance) {
-        if (session instanceof Endpoint endpoint) {
-            deliver(endpoint, new Envelope(unavailable, null, 0, instance, 0));
-        }
-    }
-
     private void deliver(@Nullable Endpoint endpoint, Envelope envelope) {
         if (endpoint != null) {
             delivery.deliverLocally(endpoint, RecipientSelectionMode.EACH, envelope);
@@ -76,7 +71,7 @@ record HandoverRouting(
     }
 
     @Override
-    public void withdrawPresence(String domain, String instance) {
-        presence.withdrawPresence(domain, instance::equals);
+    public void withdrawPresence(String domain, BiPredicate<Jid, String> isWithdrawn) {
+        presence.withdrawPresence(domain, isWithdrawn);
     }
 }

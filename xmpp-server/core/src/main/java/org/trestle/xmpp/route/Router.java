@@ -354,6 +354,10 @@ public final class Router implements StanzaRouter {
 
     @Override
     public void routeReceived(Stanza stanza, Endpoint sender) {
+        if (dependencies.pools().isFenced(stanza, sender)) {
+            meters.dropped(StanzaDropReason.FENCED);
+            return;
+        }
         if (!dependencies.handover().recorder().onReceived(stanza, sender)) {
             return;
         }

@@ -136,7 +136,7 @@ final class CallBridgeRequestHandler {
                 changes.add(calls.end(call));
             } else if (calls.isIdle(call)) {
                 changes.add(calls.endIfIdle(call));
-            } else if (orphaned || calls.leavesDrainedSite(call)) {
+            } else if (orphaned || calls.leavesDrainedHost(call)) {
                 changes.add(calls.ensureHosted(call));
             } else if (running.contains(call.id())) {
                 // The answer does not wait for this, so that an election does not delay it. The next heartbeat retries.

@@ -4,7 +4,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.runtime.ports.NodeListQuery;
-import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.placement.Pools;
 
 /** Registers the support for connectors, and the monitoring of components, with the node. */
 public final class ConnectorCapability {
@@ -16,15 +16,22 @@ public final class ConnectorCapability {
             .metric(
                     "xmpp.component.missing",
                     "1 if a call bridge or gateway that was connected has been missing for 30 s, and otherwise 0, by `name`.")
+            .metric(
+                    "xmpp.pool.calls",
+                    "The calls on an instance of a pool, by `bridge` and `connector`. It is updated every 5 s.")
+            .metric("xmpp.pool.participants", "The participants of those calls, by `bridge` and `connector`.")
+            .metric(
+                    "xmpp.pool.state",
+                    "1 for the present `state` of an instance of a pool, and 0 for the others, by `bridge` and `connector`.")
             .alarm(
                     MissingComponentAlarms.TYPE,
                     "A call bridge or gateway that was connected has had no connection to any node for 30 s. `about` is its name.")
             .alarm(
                     UnresponsiveProgramAlarms.TYPE,
-                    "A program behind a connector has stopped answering. If it has lost its lease, the alarm ends when it returns, or after 15 minutes. `about` is its address.")
+                    "A program behind a connector has stopped answering. If it has lost its lease, the alarm ends when it returns, or after 15 minutes. `about` is its address, followed in a pool by its instance.")
             .alarm(
                     MissingStandbyAlarms.TYPE,
-                    "A call bridge, gateway or service account that has had a standby has been without one for 30 s. `about` is its address.")
+                    "A call bridge, gateway or service account that has had a standby has been without one for 30 s, or a pool has only one of its instances left. `about` is its address.")
             .build();
 
     private ConnectorCapability() {}
@@ -33,9 +40,10 @@ public final class ConnectorCapability {
         MissingComponentAlarms missing = new MissingComponentAlarms(
                 node.cluster(), node.callBridges(), node.settings()::domainNames, node.timers(), node.metrics());
         node.hooks().addAlarms(missing);
-        ConnectorLeases leases = new ConnectorLeases(node.cluster(), node.timers());
-        node.hooks().addAlarms(new UnresponsiveProgramAlarms(leases, node.timers()));
-        node.hooks().addAlarms(new MissingStandbyAlarms(leases, node.timers()));
+        Pools pools = Pools.of(node.cluster(), node.callBridges(), node.timers());
+        node.hooks().addAlarms(new UnresponsiveProgramAlarms(pools.leases(), node.timers()));
+        node.hooks().addAlarms(new MissingStandbyAlarms(pools, node.timers()));
+        node.hooks().closeWithNode("the metrics of pools", new PoolMetrics(pools, node.metrics()));
         node.hooks().closeWithNode("the record of components", missing);
         node.hooks()
                 .addCommands(

@@ -10,12 +10,13 @@ import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.time.Timers;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.lease.LeaseAddress;
 
 /** Names each address whose program hangs behind its connector, also if a standby has replaced it. Thread-safe. */
 public record UnresponsiveProgramAlarms(ConnectorLeases leases, Timers timers) implements AlarmTracker.Source {
     static final String TYPE = "xmppProgramUnresponsive";
 
-    /** How long a replaced instance is reported unless it returns. A restarted connector returns under another name. */
+    /** How long a replaced instance is reported unless it returns. A connector of release 1.3 returns under another name after a restart. */
     private static final Duration REPLACED_TIME = Duration.ofMinutes(15);
 
     @Override
@@ -28,7 +29,11 @@ public record UnresponsiveProgramAlarms(ConnectorLeases leases, Timers timers) i
     private Optional<Alarm> alarmOf(String address, Lease lease) {
         Lease.Holder holder = lease.holder();
         if (holder != null && holder.isUnresponsive()) {
-            return Optional.of(alarm(address, holder.instance(), "error", "no standby has taken over"));
+            return Optional.of(alarm(
+                    address,
+                    holder.instance(),
+                    "error",
+                    LeaseAddress.isInPool(address) ? "no other instance has taken over" : "no standby has taken over"));
         }
         Set<Lease.Instance> returned = new HashSet<>(lease.standbyInstances());
         if (holder != null) {
@@ -50,8 +55,8 @@ public record UnresponsiveProgramAlarms(ConnectorLeases leases, Timers timers) i
                 TYPE,
                 address,
                 severity,
-                "the program of " + address + " on " + instance.name() + " at " + instance.host()
+                "the program of " + LeaseAddress.jidOf(address) + " on " + instance.name() + " at " + instance.host()
                         + " has stopped answering, and " + consequence,
-                "restart that program, and check \"xmpp callbridge status " + address + "\"");
+                "restart that program, and check \"xmpp callbridge status " + LeaseAddress.jidOf(address) + "\"");
     }
 }

@@ -7,6 +7,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,8 +17,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
@@ -43,6 +47,9 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.lease.LeaseAddress;
+import org.trestle.xmpp.placement.Pools;
+import org.trestle.xmpp.pool.PoolReport;
 
 /** The commands {@code xmpp callbridge status}, {@code switch} and {@code retire-standby}. */
 public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.Connections {
@@ -56,6 +63,7 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
     private final Cluster cluster;
     private final CallBridges callBridges;
     private final ClusterWideSettingsStore settings;
+    private final Pools pools;
     private final ConnectorLeases leases;
     private final Timers timers;
     private final Supplier<List<BridgeFailoverJournalEntry>> journal;
@@ -68,7 +76,8 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
-        this.leases = new ConnectorLeases(cluster, timers);
+        this.pools = Pools.of(cluster, callBridges, timers);
+        this.leases = pools.leases();
         this.timers = timers;
         this.journal = journal;
     }
@@ -99,13 +108,15 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
                 CommandDefinition.change(
                         "xmpp callbridge retire-standby",
                         "<name>",
-                        "ends the alarm for a standby instance that will not return",
+                        "ends the alarm for a standby that will not return, and forgets the disconnected instances of a pool",
                         BridgeInstanceCommands::retireStandby));
     }
 
     /** Returns the addresses in use, and for each unused component its address in the primary domain. */
     private List<String> addresses() {
-        Set<String> leased = leases.all().keySet();
+        Set<String> leased = leases.all().keySet().stream()
+                .map(LeaseAddress::jidOf)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
         List<String> addresses = new ArrayList<>();
         for (String name : callBridges.componentNames()) {
             List<String> used = ComponentAddresses.all(name, settings.domainNames()).stream()
@@ -154,15 +165,55 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         for (int i = 0; i < addresses.size(); i++) {
             String address = addresses.get(i);
             BridgeMeasurement measured = Await.done(measurements.get(i), Await.CHANGE_TIMEOUT);
-            Lease lease = leases.of(address);
-            all.add(new BridgeStatus(
-                    address, instances(address, lease, measured), nodes(address), measured, failovers(address, lease)));
+            all.add(isPool(address) ? statusOfPool(address, measured) : statusOf(address, measured));
         }
         if (!silentNodes.isEmpty()) {
             request.progress("the backlogs and response times omit " + String.join(", ", silentNodes)
                     + ", which did not answer");
         }
         return all;
+    }
+
+    private boolean isPool(String address) {
+        return ConnectorLeases.isComponent(address) && pools.isPool(address);
+    }
+
+    private BridgeStatus statusOf(String address, BridgeMeasurement measured) {
+        Lease lease = leases.of(address);
+        return new BridgeStatus(
+                address,
+                instances(address, lease, measured),
+                nodes(address),
+                measured,
+                failovers(address, lease),
+                ConnectorLeases.isComponent(address)
+                        && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE);
+    }
+
+    private BridgeStatus statusOfPool(String address, BridgeMeasurement measured) {
+        List<BridgeStatus.Failover> endings = leases.poolOf(address).values().stream()
+                .flatMap(lease -> lease.history().stream())
+                .sorted(Comparator.comparing(Lease.Ending::time).reversed())
+                .limit(MAX_FAILOVERS)
+                .map(each -> failoverOf(each, null))
+                .toList();
+        return new BridgeStatus(
+                address,
+                PoolReport.of(pools, address).stream()
+                        .map(BridgeStatus.Instance::of)
+                        .toList(),
+                nodes(address).stream().distinct().toList(),
+                measured,
+                endings,
+                false);
+    }
+
+    private static BridgeStatus.Failover failoverOf(Lease.Ending ending, @Nullable String next) {
+        return new BridgeStatus.Failover(
+                ending.time().truncatedTo(ChronoUnit.SECONDS),
+                ending.cause().name().toLowerCase(Locale.ROOT),
+                ending.instance().name(),
+                next);
     }
 
     private CompletionStage<BridgeMeasurement> measure(String address, Set<String> silentNodes) {
@@ -229,11 +280,7 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         List<BridgeStatus.Failover> all = new ArrayList<>();
         String next = lease.holder() == null ? null : lease.holder().instance().name();
         for (Lease.Ending ending : lease.history()) {
-            all.add(new BridgeStatus.Failover(
-                    ending.time().truncatedTo(ChronoUnit.SECONDS),
-                    ending.cause().name().toLowerCase(Locale.ROOT),
-                    ending.instance().name(),
-                    next));
+            all.add(failoverOf(ending, next));
             next = ending.instance().name();
         }
         journal.get().stream()
@@ -267,6 +314,11 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
                             + " still has a standby; stop its program and connector, and try again after 15 s");
         }
         Await.each(addresses, leases::retireStandby);
+        Await.each(
+                addresses.stream()
+                        .flatMap(each -> leases.poolOf(each).keySet().stream())
+                        .toList(),
+                leases::forget);
         return Confirmation.of("no standby is expected for " + String.join(", ", addresses) + " until one connects");
     }
 
@@ -286,6 +338,13 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
     }
 
     private String switchableAddress(String name) throws ConsoleException {
+        if (addressesOf(name).stream().allMatch(this::isPool)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    name
+                            + " is a pool, whose instances are all active; to move the calls of one, run \"xmpp callbridge drain "
+                            + name + " <instance> --move\"");
+        }
         List<String> found = addressesOf(name).stream()
                 .filter(each -> mayHaveStandby(leases.of(each)))
                 .toList();

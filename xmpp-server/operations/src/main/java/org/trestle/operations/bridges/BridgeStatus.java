@@ -5,35 +5,69 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
+import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.pool.PoolReport;
 
 /**
  * The state of a call bridge, a gateway or a service account, for display.
  *
  * @param nodes the nodes of its connections, beginning with the receiving one
  * @param failovers the latest changes of its instance or node, newest first
+ * @param isDraining whether the whole bridge is drained
  */
 public record BridgeStatus(
         String address,
         List<Instance> instances,
         List<String> nodes,
         BridgeMeasurement measured,
-        List<Failover> failovers) {
+        List<Failover> failovers,
+        boolean isDraining) {
     /**
      * @param name null for a connection without a lease
-     * @param role {@code active}, {@code starting}, {@code unresponsive}, {@code unreachable} or {@code standby}
+     * @param role {@code active}, {@code starting}, {@code unresponsive}, {@code unreachable} or {@code standby}; in a pool, the label of a
+     *     {@link PoolReport.State}
+     * @param pool null unless the instance belongs to a pool
      */
     record Instance(
             @Nullable String name,
             String host,
             String role,
-            @Nullable Instant since) {
+            @Nullable Instant since,
+            @Nullable PoolReport pool) {
+        Instance(@Nullable String name, String host, String role, @Nullable Instant since) {
+            this(name, host, role, since, null);
+        }
+
+        static Instance of(PoolReport report) {
+            Lease.Holder holder = report.holder();
+            Lease.Ending ending = report.ending();
+            String host = holder != null
+                    ? holder.instance().host()
+                    : ending != null ? ending.instance().host() : "unknown";
+            Instant since = holder != null && report.state() == PoolReport.State.ACTIVE
+                    ? holder.since().truncatedTo(ChronoUnit.SECONDS)
+                    : null;
+            return new Instance(report.name(), host, report.state().label(), since, report);
+        }
+
+        boolean isDraining() {
+            return pool != null && pool.drain() != Drain.NONE;
+        }
+
         String text() {
             return (name == null ? "(no lease)" : name) + " at " + host + ", " + role
-                    + (since == null ? "" : " since " + since);
+                    + (since == null ? "" : " since " + since)
+                    + (isDraining() && !role.startsWith("drain") ? ", drained" : "")
+                    + load();
+        }
+
+        String load() {
+            return pool == null ? "" : " (" + DrainTarget.describe(pool.calls(), pool.participants()) + ")";
         }
     }
 
@@ -52,7 +86,10 @@ public record BridgeStatus(
             .optional("instance", OutputSchema.TEXT, Instance::name)
             .with("host", OutputSchema.TEXT, Instance::host)
             .with("role", OutputSchema.TEXT, Instance::role)
-            .optional("since", OutputSchema.TEXT, Instance::since);
+            .optional("since", OutputSchema.TEXT, Instance::since)
+            .optional("calls", OutputSchema.NUMBER, each -> each.pool == null ? null : each.pool.calls())
+            .optional("participants", OutputSchema.NUMBER, each -> each.pool == null ? null : each.pool.participants())
+            .optional("draining", OutputSchema.FLAG, each -> each.isDraining() ? true : null);
 
     private static final OutputFields<Failover> FAILOVER = OutputFields.<Failover>of()
             .with("at", OutputSchema.TEXT, Failover::at)
@@ -76,6 +113,7 @@ public record BridgeStatus(
                     "connectedTo",
                     OutputSchema.TEXT,
                     each -> each.nodes.isEmpty() ? "no node" : String.join(", ", each.nodes))
+            .optional("Draining", "draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("Backlog", "backlog", OutputSchema.TEXT, each -> each.measured.backlog() + " stanzas")
             .optional("Response time", "responseMillis", OutputSchema.TEXT, BridgeStatus::responseText)
             .optional("Disconnected", "lastDisconnect", OutputSchema.TEXT, BridgeStatus::disconnectText)
@@ -89,6 +127,7 @@ public record BridgeStatus(
             .with("address", OutputSchema.TEXT, BridgeStatus::address)
             .with("instances", OutputSchema.list(INSTANCE), BridgeStatus::instances)
             .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
+            .optional("draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
             .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
             .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
@@ -100,14 +139,17 @@ public record BridgeStatus(
 
     /** Returns whether it is connected, and no instance is known to be starting or failing. */
     public boolean works() {
-        return !nodes.isEmpty() && instances.stream().allMatch(each -> each.role.matches("active|standby"));
+        return !nodes.isEmpty()
+                && instances.stream()
+                        .allMatch(each -> each.role.matches("active|standby|draining|drained|disconnected"));
     }
 
     /** Returns one line for an overview. */
     public String summary() {
         return address + ": " + (nodes.isEmpty() ? "NOT CONNECTED" : "connected to " + String.join(", ", nodes))
+                + (isDraining ? "; draining" : "")
                 + instances.stream()
-                        .map(each -> "; " + each.role + " at " + each.host)
+                        .map(each -> "; " + each.role + " at " + each.host + each.load())
                         .collect(Collectors.joining());
     }
 

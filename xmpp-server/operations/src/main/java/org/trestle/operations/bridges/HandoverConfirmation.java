@@ -16,7 +16,7 @@ import org.trestle.xmpp.lease.Lease;
 
 /** Completes {@code xmpp callbridge switch} with the result of the handover. */
 record HandoverConfirmation(Tables tables, ConnectorLeases leases) {
-    private static final Duration TIMEOUT = Handover.TIMEOUT.plusSeconds(10);
+    static final Duration TIMEOUT = Handover.TIMEOUT.plusSeconds(10);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     /** Waits until the new active instance has taken every participant back, and fails if it does not. */

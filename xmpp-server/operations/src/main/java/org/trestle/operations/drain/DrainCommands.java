@@ -89,7 +89,7 @@ public final class DrainCommands implements Subsystem {
         return drain.report();
     }
 
-    static Duration time(@Nullable String text) throws ConsoleException {
+    public static Duration time(@Nullable String text) throws ConsoleException {
         if (text == null || text.isEmpty()) {
             return MAX_WAIT;
         }

@@ -24,6 +24,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.LeaseAddress;
 
 /**
  * The replicated row that lets one member restart at a time. A member takes it before it stops, and its next process
@@ -208,9 +209,13 @@ final class RestartSlot {
     private boolean awaitsBridgeInstance() {
         return timers.nanos() - seenAtNanos < BRIDGE_RETURN_TIMEOUT.toNanos()
                 && new ConnectorLeases(cluster, timers)
-                        .all().values().stream()
-                                .anyMatch(lease -> lease.pairing().standbySeen() != null
-                                        && lease.standbyInstances().isEmpty());
+                        .all().entrySet().stream()
+                                .anyMatch(each -> LeaseAddress.isInPool(each.getKey())
+                                        ? !each.getValue().isInUse()
+                                        : each.getValue().pairing().standbySeen() != null
+                                                && each.getValue()
+                                                        .standbyInstances()
+                                                        .isEmpty());
     }
 
     /** Returns whether every node that can have a standby has replicated its sessions to one. */

@@ -39,6 +39,7 @@ public final class CallBridgeCommands implements Subsystem {
             @Nullable String fingerprint,
             boolean granted,
             boolean hasHandover,
+            boolean isPool,
             List<String> nodes) {}
 
     private static final OutputFields<CallBridgeView> FIELDS = OutputFields.<CallBridgeView>of()
@@ -48,6 +49,7 @@ public final class CallBridgeCommands implements Subsystem {
             .optional("Fingerprint", "fingerprint", OutputSchema.TEXT, CallBridgeView::fingerprint)
             .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
             .optional("Handover", "handover", OutputSchema.FLAG, view -> view.hasHandover() ? true : null)
+            .optional("Pool", "pool", OutputSchema.FLAG, view -> view.isPool() ? true : null)
             .optional(
                     "Connected to",
                     "connectedTo",
@@ -117,7 +119,7 @@ public final class CallBridgeCommands implements Subsystem {
                 CommandDefinition.transaction(
                         "xmpp callbridge handover",
                         "<name> <on|off>",
-                        "sets whether a call bridge's calls continue on the standby that takes over",
+                        "sets whether a call bridge's calls continue on the standby that takes over, or on the other instances of its pool",
                         CallBridgeCommands::handover),
                 CommandDefinition.readOnly(
                         "xmpp callbridge list",
@@ -216,6 +218,7 @@ public final class CallBridgeCommands implements Subsystem {
                 fingerprint ? bridge.fingerprint() : null,
                 callBridges.isGranted(bridge.name()),
                 callBridges.hasHandover(bridge.name()),
+                callBridges.isPool(bridge.name()),
                 nodes(address));
     }
 

@@ -30,7 +30,7 @@ public final class XmppSections {
 
     private record Domain(HostedDomain hosted, boolean anonymous) {}
 
-    private record Bridge(CallBridge bridge, boolean managesUsers, boolean hasHandover) {}
+    private record Bridge(CallBridge bridge, boolean managesUsers, boolean hasHandover, boolean isPool) {}
 
     private XmppSections() {}
 
@@ -105,18 +105,20 @@ public final class XmppSections {
 
     private static SettingsSection<?> callBridges() {
         return SettingsSection.named("call-bridges", SettingType.COMPONENT_NAME, XmppSections::bridgesOf)
-                .storedIn("callbridges", "callbridge-grants", "callbridge-handover")
+                .storedIn("callbridges", "callbridge-grants", "callbridge-handover", "callbridge-pools")
                 .field(
                         "secret",
                         SettingType.COMPONENT_SECRET,
                         each -> each.bridge().secret().reveal())
                 .field("manages-users", FLAG, Bridge::managesUsers)
                 .field("handover", FLAG, Bridge::hasHandover)
+                .field("pool", FLAG, Bridge::isPool)
                 .check(bridge -> ComponentArguments.checkEntry(bridge, "components"))
                 .add("xmpp callbridge add-secret <>")
                 .change("xmpp callbridge set-secret <>")
                 .toggle("manages-users", "xmpp callbridge grant <>", "xmpp callbridge withdraw <>")
                 .toggle("handover", "xmpp callbridge handover <> on", "xmpp callbridge handover <> off")
+                .toggle("pool", "xmpp callbridge pool <> on", "xmpp callbridge pool <> off")
                 .remove("xmpp callbridge del <>")
                 .withAccess(access -> access.logins().grant("manages-users", false));
     }
@@ -125,7 +127,11 @@ public final class XmppSections {
         CallBridges bridges = node.callBridges();
         return View.of(
                 bridges.list().stream()
-                        .map(each -> new Bridge(each, bridges.isGranted(each.name()), bridges.hasHandover(each.name())))
+                        .map(each -> new Bridge(
+                                each,
+                                bridges.isGranted(each.name()),
+                                bridges.hasHandover(each.name()),
+                                bridges.isPool(each.name())))
                         .toList(),
                 each -> each.bridge().name());
     }

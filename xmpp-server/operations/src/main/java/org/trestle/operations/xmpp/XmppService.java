@@ -242,6 +242,12 @@ public final class XmppService {
                 : running.ask(component, content);
     }
 
+    /** Returns whether a call bridge that has no connection may still continue its calls. */
+    public boolean mayReturn(String bridge) {
+        XmppServer running = server;
+        return running != null && running.mayReturn(bridge);
+    }
+
     /** Returns the status that the {@code xmpp} command shows. */
     ServiceStatus status(
             LocalNodeSettings state,

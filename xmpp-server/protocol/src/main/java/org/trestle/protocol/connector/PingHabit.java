@@ -22,7 +22,7 @@ public enum PingHabit {
                 .orElse(null);
     }
 
-    String label() {
+    public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

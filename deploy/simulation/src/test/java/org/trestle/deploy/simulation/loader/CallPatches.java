@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
 
 /** The {@link Defect}s that change one value inside a method of the server. A class that lacks a listed call fails to load. */
 public final class CallPatches {
@@ -30,7 +31,17 @@ public final class CallPatches {
     private static final List<Patch> ALL = List.of(
             result(Defect.REPLICA_FORGETS_SENDERS, "SessionReplica", "readStanza", "isEmpty", true),
             result(Defect.BROKEN_LINK_DROPS_STANDBY, "BrokenLinkHandler", "lambda$isFaultOfStandby", "contains", false),
-            result(Defect.QUEUE_SWITCHES_EARLY, "ComponentQueue", "handleNext", "isTransferTo", true),
+            new Patch(
+                    Defect.POOL_PLACES_TWICE,
+                    "CallPlacementStore",
+                    "replace",
+                    "commit",
+                    false,
+                    (store, change) -> new Change(((Change) change)
+                            .ops().stream()
+                                    .map(op -> new Change.Op(op.table(), op.key(), op.value(), op.delete(), Change.ANY))
+                                    .toList())),
+            result(Defect.QUEUE_SWITCHES_EARLY, "ComponentQueue", "sendNext", "isTransferTo", true),
             result(Defect.QUEUE_ACKNOWLEDGES_WAITING, "ComponentQueue", "delaysAcknowledgement", "contains", false),
             result(Defect.MOVE_FORGETS_DIRECTED_PRESENCE, "SessionReplicaConverter", "restore", "directed", Set.of()),
             new Patch(

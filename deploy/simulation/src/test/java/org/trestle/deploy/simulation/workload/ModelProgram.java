@@ -2,33 +2,49 @@ package org.trestle.deploy.simulation.workload;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.bridge.connector.SimulatedConnector;
 import org.trestle.deploy.simulation.cluster.SimCluster;
+import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.deploy.simulation.workload.ProgramHabits.Waiting;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaParseResult;
+import org.trestle.protocol.stanza.StanzaReader;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.protocol.xml.StartTag;
 import org.trestle.protocol.xml.Token;
 import org.trestle.protocol.xml.Tokenizer;
 import org.trestle.protocol.xml.XmlLimits;
 
-/** A machine with a real connector, and a component that returns each message to its sender and has the given habits. */
+/** A machine with a real connector, and a component with the given habits. Unless it has a {@link Service}, it returns each message to its sender. */
 public final class ModelProgram {
     /** The conditions with which a connector may end a healthy program's stream. RFC 3920 has both. */
     private static final Set<String> EXPECTED_ERRORS = Set.of("connection-timeout", "remote-connection-failed");
 
     private static final Duration BOOT_TIME = Duration.ofSeconds(2);
 
+    /** What the program does with the stanzas other than requests. */
+    interface Service {
+        void onOnline(Consumer<Stanza> output);
+
+        void handle(Stanza stanza);
+    }
+
     private final World world;
+    private final @Nullable Service service;
     private final ProgramHabits habits;
     private final DomainJid domain;
     private final String userDomain;
@@ -39,8 +55,15 @@ public final class ModelProgram {
     private boolean hangs;
     private int brokenStreams;
 
-    ModelProgram(World world, SimCluster cluster, String name, DomainJid domain, ProgramHabits habits) {
+    ModelProgram(
+            World world,
+            SimCluster cluster,
+            String name,
+            DomainJid domain,
+            ProgramHabits habits,
+            @Nullable Service service) {
         this.world = world;
+        this.service = service;
         this.habits = habits;
         this.domain = domain;
         userDomain = cluster.domain();
@@ -96,6 +119,27 @@ public final class ModelProgram {
         host.pause(true);
     }
 
+    /** Lets a hung or paused program continue where it has stopped, and starts one that has exited. */
+    public void recover() {
+        hangs = false;
+        host.pause(false);
+        host.cutOffFrom(List.of());
+        if (connection == null) {
+            connect();
+        } else {
+            connection.resume();
+        }
+    }
+
+    public void cutOffFrom(List<SimNode> nodes) {
+        host.cutOffFrom(nodes);
+    }
+
+    /** Returns whether the program has finished its start, and can send. */
+    boolean isWorking() {
+        return isOnline() && connection.hasStarted && !hangs;
+    }
+
     private void runCommand(String command) {
         world.trace(() -> name() + " runs " + command);
         isEnabled = command.equals("promote");
@@ -116,6 +160,9 @@ public final class ModelProgram {
         private final SimSocket socket = SimSocket.connect(world);
         private final Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
         private final Queue<Token> unread = new ArrayDeque<>();
+        private final StanzaReader reader = StanzaReader.ofComponent(null);
+        private @Nullable Runnable interrupted;
+        private boolean hasStarted;
         private boolean isBusy;
         private boolean isOnline;
         private boolean hasAbandonedHandshake;
@@ -175,12 +222,23 @@ public final class ModelProgram {
                 } else {
                     StartTag stanza = child.tag();
                     check(stanza.attribute("to") != null && stanza.attribute("from") != null, child.element());
-                    work(habits.perStanza(), () -> answer(stanza));
+                    Stanza valid =
+                            reader.read(child) instanceof StanzaParseResult.Valid parsed ? parsed.stanza() : null;
+                    boolean isForService = service != null && isOnline && !(valid instanceof Iq iq && iq.isRequest());
+                    work(habits.perStanza(), isForService ? () -> service.handle(valid) : () -> answer(stanza));
                 }
             }
         }
 
         private void greet() {
+            hasStarted = true;
+            if (isOnline && service != null) {
+                service.onOnline(stanza -> {
+                    ByteBuf encoded = Unpooled.buffer();
+                    stanza.encode(encoded);
+                    write(encoded.toString(UTF_8));
+                });
+            }
             if (isOnline && habits.waiting() == Waiting.LEAVES_OR_TALKS) {
                 write("<message type='headline' from='" + domain + "' to='" + userDomain + "'/>");
             }
@@ -193,8 +251,19 @@ public final class ModelProgram {
                 if (connection == this && !hangs) {
                     result.run();
                     handleInput();
+                } else {
+                    interrupted = result;
                 }
             });
+        }
+
+        void resume() {
+            Runnable result = interrupted;
+            interrupted = null;
+            if (result != null) {
+                result.run();
+            }
+            handleInput();
         }
 
         private void answer(StartTag stanza) {

@@ -49,7 +49,7 @@ public final class StandbyWorkload {
     }
 
     public ModelProgram startInstance(String name) {
-        return new ModelProgram(world, cluster, name, domain, habits);
+        return new ModelProgram(world, cluster, name, domain, habits, null);
     }
 
     public List<Reply> replies() {

@@ -76,6 +76,13 @@ public record Envelope(
         return sequenceNumber == 0 ? "" : session;
     }
 
+    /** Returns the {@linkplain Endpoint#sessionId session} of the peer that has sent the stanza, as far as this node can tell. */
+    public String senderSession() {
+        return source instanceof Endpoint sender
+                ? sender.sessionId()
+                : sequence().sender();
+    }
+
     /** Returns {@link #session} with its markers decoded. */
     public SequenceId sequence() {
         return new SequenceId(session);

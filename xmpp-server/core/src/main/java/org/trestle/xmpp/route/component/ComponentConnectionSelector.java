@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.component;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -7,9 +8,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.route.bus.RouteMeters;
 
 /** Knows which connections of a component can get stanzas, and whether a component without one is expected back. Thread-safe. */
@@ -59,8 +62,24 @@ final class ComponentConnectionSelector {
                 : listed.stream().filter(each -> !isClosed(each)).toList();
     }
 
+    /** Returns the connections of one instance of a pool, newest first. */
+    List<ComponentConnectionEntry> of(String domain, String session) {
+        String link = ConnectorSessions.connectionIdSuffix(session.substring(session.indexOf('/') + 1));
+        List<ComponentConnectionEntry> own = new ArrayList<>(2);
+        for (ComponentConnectionEntry each : cluster.directory().attachments(domain)) {
+            if (each.connection().endsWith(link) && !isClosed(each)) {
+                own.add(each);
+            }
+        }
+        return own;
+    }
+
     boolean isActive(ComponentConnectionEntry connection) {
-        ComponentConnectionEntry active = cluster.directory().active(connection.domain());
+        String domain = connection.domain();
+        String session = ConnectorSessions.sessionOf(domain, connection.connection());
+        ComponentConnectionEntry active = leases.addressInPool(domain, session) == null
+                ? cluster.directory().active(domain)
+                : ConnectorSessions.newestConnection(cluster.directory(), session);
         return active != null && active.connection().equals(connection.connection());
     }
 
@@ -93,7 +112,7 @@ final class ComponentConnectionSelector {
     }
 
     boolean isReconnecting(String domain) {
-        return reconnecting.containsKey(domain) || leases.of(domain).isInUse();
+        return reconnecting.containsKey(domain) || leases.hasLease(domain, Lease::isInUse);
     }
 
     /** Starts to wait for a component that has lost a connection. */

@@ -23,6 +23,9 @@ public interface ComponentDelivery {
      */
     void componentConnectionClosed(String connection);
 
+    /** Returns whether stanzas would wait for a component that has no connection now. Thread-safe. */
+    boolean mayReconnect(String domain);
+
     /** Counts the stanzas from this node's senders that a component has not confirmed. Thread-safe. */
     CompletionStage<Long> backlog(String domain);
 }

@@ -6,17 +6,26 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.StateFullException;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.pool.PoolDecision;
+import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.component.ComponentTransfers.Transfer;
 import org.trestle.xmpp.route.delivery.OpenRequestTracker;
@@ -26,7 +35,7 @@ import org.trestle.xmpp.route.delivery.StanzaBouncer;
  * The stanzas of one event loop for one component, from their arrival until a connection of the component confirms them. The
  * older part of the queue has been sent to one connection, on this node or another. The newer part waits for a connection, or
  * for the receipts of one that is no longer active. If a connection is lost, its part is sent again, so the order never
- * changes. Confined to the event loop.
+ * changes. A pool has a queue for each call. Confined to the event loop.
  */
 final class ComponentQueue {
     private static final long MAX_BYTES = 32 << 20;
@@ -42,6 +51,7 @@ final class ComponentQueue {
             SessionMemoryBudgets memory,
             StanzaBouncer bounces,
             BridgeHandover handover,
+            PoolRouter pools,
             LocalDomains domains) {}
 
     private static final class Entry {
@@ -53,6 +63,10 @@ final class ComponentQueue {
 
         final RoutingCharge charge;
         boolean wasSent;
+
+        /** What must complete before a pool's stanza can be sent, or null. */
+        @Nullable
+        CompletableFuture<?> awaited;
 
         Entry(Envelope envelope, Envelope numbered, RoutingCharge charge) {
             this.numbered = numbered;
@@ -69,6 +83,10 @@ final class ComponentQueue {
     }
 
     private final String domain;
+
+    /** The component's domain, or one of its calls. */
+    private final Jid address;
+
     private final EventExecutor loop;
     private final Services services;
     private final Deque<Entry> unconfirmed = new ArrayDeque<>();
@@ -88,8 +106,9 @@ final class ComponentQueue {
     /** Whether a stanza that cannot be returned was discarded, and the component has yet to be told. */
     private boolean hasUnreportedLoss;
 
-    ComponentQueue(String domain, EventExecutor loop, Services services) {
-        this.domain = domain;
+    ComponentQueue(Jid address, EventExecutor loop, Services services) {
+        this.domain = address.domain();
+        this.address = address;
         this.loop = loop;
         this.services = services;
     }
@@ -150,19 +169,60 @@ final class ComponentQueue {
             release(unsent.remove());
             return true;
         }
-        BridgeHandover.Verdict verdict = services.handover.admit(domain, next.envelope.stanza());
-        if (verdict == BridgeHandover.Verdict.WAIT) {
+        if (services.pools.isPool(domain)) {
+            return handleInPool(next);
+        }
+        return switch (services.handover.admit(domain, next.envelope.stanza())) {
+            case SEND -> sendNext(next, services.connections.of(domain));
+            case WAIT -> false;
+            case REFUSE -> refuseNext(BridgeHandover.NOT_READY);
+            case DISCARD -> refuseNext(null);
+        };
+    }
+
+    private boolean handleInPool(Entry next) {
+        CompletableFuture<?> awaited = next.awaited;
+        if (awaited != null && !awaited.isDone()) {
             return false;
         }
-        if (verdict != BridgeHandover.Verdict.SEND) {
-            Envelope removed = release(unsent.remove());
-            if (verdict == BridgeHandover.Verdict.REFUSE) {
-                services.bounces.bounce(
-                        removed, next.wasSent ? StanzaBouncer.COMPONENT_LOST : BridgeHandover.NOT_READY);
-            }
-            return true;
+        next.awaited = null;
+        Throwable failure = awaited == null
+                ? null
+                : awaited.handle((done, thrown) -> thrown).getNow(null);
+        if (failure != null) {
+            Throwable cause = FailureCauses.cause(failure);
+            // Without a quorum, the next tick tries again.
+            return cause instanceof StanzaErrorException refusal
+                    ? refuseNext(refusal.error())
+                    : cause instanceof StateFullException && refuseNext(StanzaBouncer.QUEUE_FULL);
         }
-        for (ComponentConnectionEntry connection : services.connections.of(domain)) {
+        PoolDecision decision = services.pools.decide(next.envelope);
+        if (decision instanceof PoolDecision.Send send) {
+            return sendNext(next, services.connections.of(domain, send.session()));
+        }
+        if (decision instanceof PoolDecision.Wait wait) {
+            CompletionStage<?> progress = wait.progress();
+            if (progress != null) {
+                next.awaited = progress.toCompletableFuture();
+                next.awaited.whenComplete((done, thrown) -> ComponentRouter.execute(loop, this::advance));
+            }
+            return false;
+        }
+        return decision instanceof PoolDecision.Refuse refuse ? refuseNext(refuse.error()) : sendNext(next, List.of());
+    }
+
+    /** Returns the oldest unsent stanza, or discards it if the error is null. The result is always true. */
+    private boolean refuseNext(@Nullable StanzaError error) {
+        Entry refused = unsent.remove();
+        release(refused);
+        if (error != null) {
+            services.bounces.bounce(refused.envelope, refused.wasSent ? StanzaBouncer.COMPONENT_LOST : error);
+        }
+        return true;
+    }
+
+    private boolean sendNext(Entry next, List<ComponentConnectionEntry> connections) {
+        for (ComponentConnectionEntry connection : connections) {
             if (!isTransferTo(connection) && awaitsReceipts()) {
                 return false;
             }
@@ -184,10 +244,7 @@ final class ComponentQueue {
         if (hasAwaitedReconnect) {
             services.connections.recordBounced(domain);
         }
-        services.bounces.bounce(
-                release(unsent.remove()),
-                next.wasSent ? StanzaBouncer.COMPONENT_LOST : StanzaBouncer.COMPONENT_DISCONNECTED);
-        return true;
+        return refuseNext(StanzaBouncer.COMPONENT_DISCONNECTED);
     }
 
     private boolean isTransferTo(ComponentConnectionEntry connection) {
@@ -286,6 +343,12 @@ final class ComponentQueue {
         }
     }
 
+    /** Passes on the sender of each queued stanza. */
+    void forEachSender(Consumer<String> consumer) {
+        unconfirmed.forEach(each -> consumer.accept(each.envelope.session()));
+        unsent.forEach(each -> consumer.accept(each.envelope.session()));
+    }
+
     long size() {
         removeConfirmed();
         return (long) unconfirmed.size() + unsent.size();
@@ -306,7 +369,7 @@ final class ComponentQueue {
             add(
                     StanzaBouncer.lossNotice(
                             services.domains(),
-                            domain,
+                            address,
                             "results, errors or unavailable presence for this component were discarded because too much was queued; repeat the unanswered requests, and ping the participants"));
         }
         if (!unconfirmed.isEmpty() || !unsent.isEmpty() || hasUnreportedLoss) {

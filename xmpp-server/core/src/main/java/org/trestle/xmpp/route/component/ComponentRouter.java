@@ -4,13 +4,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +24,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.route.bus.ComponentDeliveryAckSender;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -54,8 +55,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
     private final ComponentQueue.Services services;
     private final List<ListenerRegistration> subscriptions;
 
-    /** The queues of each event loop, by the component's domain. Only that loop uses its map. */
-    private final Map<EventExecutor, Map<String, ComponentQueue>> queues = new ConcurrentHashMap<>();
+    private final Map<EventExecutor, LoopQueues> queues = new ConcurrentHashMap<>();
 
     public ComponentRouter(
             RouterDependencies parts,
@@ -72,10 +72,23 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         connections = new ComponentConnectionSelector(cluster, parts.delivery().leases(), parts.endpoints(), meters);
         transfers = new ComponentTransfers(link, delivery);
         services = new ComponentQueue.Services(
-                connections, transfers, requests, parts.memory(), bounces, parts.handover(), parts.domains());
+                connections,
+                transfers,
+                requests,
+                parts.memory(),
+                bounces,
+                parts.handover(),
+                parts.pools(),
+                parts.domains());
         subscriptions = List.of(
                 cluster.directory().listen(this),
                 cluster.onServing(this::onServingChanged),
+                parts.pools().onPlacementChanged(call -> onEachLoop(ofLoop -> ofLoop.advance(call))),
+                parts.delivery().leases().onChanged((address, lease) -> {
+                    if (LeaseAddress.isInPool(address)) {
+                        advanceQueues();
+                    }
+                }),
                 parts.delivery().leases().onEnded((address, session) -> advanceQueues()));
         // A component may have lost its connection with this node's previous process.
         cluster.directory().disconnectedComponents().forEach(connections::expectReconnect);
@@ -88,9 +101,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             execute(loop, () -> route(domain, envelope));
             return;
         }
-        queues.computeIfAbsent(loop, first -> new HashMap<>())
-                .computeIfAbsent(domain, first -> new ComponentQueue(domain, loop, services))
-                .add(envelope);
+        queues.computeIfAbsent(loop, first -> new LoopQueues(loop, services)).add(domain, envelope);
     }
 
     /**
@@ -98,9 +109,10 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
      * from this node to a component's next connection. Must be called on the sender's event loop.
      */
     public @Nullable CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber) {
-        for (Map.Entry<EventExecutor, Map<String, ComponentQueue>> ofLoop : queues.entrySet()) {
+        for (Map.Entry<EventExecutor, LoopQueues> ofLoop : queues.entrySet()) {
             if (ofLoop.getKey().inEventLoop()
-                    && ofLoop.getValue().values().stream()
+                    && ofLoop.getValue()
+                            .ofSender(sequenceId)
                             .anyMatch(queue -> queue.delaysAcknowledgement(sequenceId, upToNumber))) {
                 return Retry.pause(timers, FORWARDING_CHECK_INTERVAL);
             }
@@ -110,9 +122,9 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
     /** Passes on a sender's unconfirmed messages and IQs, with their numbers. Must be called on the sender's event loop. */
     public void forEachWaiting(String sequenceId, ObjIntConsumer<Stanza> consumer) {
-        queues.forEach((loop, byDomain) -> {
+        queues.forEach((loop, ofLoop) -> {
             if (loop.inEventLoop()) {
-                byDomain.values().forEach(queue -> queue.forEachOf(sequenceId, consumer));
+                ofLoop.ofSender(sequenceId).forEach(queue -> queue.forEachOf(sequenceId, consumer));
             }
         });
     }
@@ -120,20 +132,23 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
     @Override
     public CompletionStage<Long> backlog(String domain) {
         return queues.entrySet().stream()
-                .map(ofLoop -> CompletableFuture.supplyAsync(
-                        () -> {
-                            ComponentQueue queue = ofLoop.getValue().get(domain);
-                            return queue == null ? 0L : queue.size();
-                        },
-                        ofLoop.getKey()))
+                .map(ofLoop ->
+                        CompletableFuture.supplyAsync(() -> ofLoop.getValue().size(domain), ofLoop.getKey()))
                 .reduce(CompletableFuture.completedFuture(0L), (one, other) -> one.thenCombine(other, Long::sum));
     }
 
     /** Sends the stanzas that need not wait any longer. */
     public void advanceQueues() {
-        // A queue may return a stanza to another component, which adds a queue to the map.
-        queues.forEach((loop, byDomain) ->
-                execute(loop, () -> List.copyOf(byDomain.values()).forEach(ComponentQueue::advance)));
+        onEachLoop(LoopQueues::advance);
+    }
+
+    private void onEachLoop(Consumer<LoopQueues> task) {
+        queues.forEach((loop, ofLoop) -> execute(loop, () -> task.accept(ofLoop)));
+    }
+
+    @Override
+    public boolean mayReconnect(String domain) {
+        return connections.mayReconnect(domain);
     }
 
     static void execute(EventExecutor loop, Runnable task) {
@@ -248,14 +263,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             return; // No component can reconnect or confirm a stanza without a quorum, so that time does not count.
         }
         connections.tick();
-        queues.forEach((loop, byDomain) -> execute(loop, () -> {
-            for (String domain : List.copyOf(byDomain.keySet())) {
-                ComponentQueue queue = byDomain.get(domain);
-                if (queue != null && queue.tick()) {
-                    byDomain.remove(domain);
-                }
-            }
-        }));
+        onEachLoop(LoopQueues::tick);
     }
 
     public void close() {

@@ -18,6 +18,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
@@ -38,6 +39,7 @@ final class ComponentDepartureAnnouncer {
     private static final int FAILOVER_SECONDS = 30;
 
     private final Cluster cluster;
+    private final PoolRouter pools;
     private final LocalDomains domains;
     private final SessionLimits limits;
     private final ClusterSessionDirectory directory;
@@ -52,6 +54,7 @@ final class ComponentDepartureAnnouncer {
 
     ComponentDepartureAnnouncer(
             Cluster cluster,
+            PoolRouter pools,
             LocalDomains domains,
             SessionLimits limits,
             PresenceRules subscriptions,
@@ -60,6 +63,7 @@ final class ComponentDepartureAnnouncer {
             RouteMeters meters,
             Consumer<Envelope> router) {
         this.cluster = cluster;
+        this.pools = pools;
         this.domains = domains;
         this.limits = limits;
         this.directory = cluster.directory();
@@ -103,7 +107,8 @@ final class ComponentDepartureAnnouncer {
     void announce(PresenceSenderIdentity from, Jid to, boolean isLate) {
         long index = directory.appliedIndex();
         recent.add(from, to, index, true);
-        ComponentConnectionEntry active = directory.active(to.domain());
+        ComponentConnectionEntry active =
+                pools.isPool(to.domain()) ? pools.connectionFor(from.jid(), to) : directory.active(to.domain());
         if (active != null && (isLate || active.node().equals(cluster.self()))) {
             meters.announced();
             router.accept(ComponentDepartures.of(from.jid(), to, isLate ? 0 : index));
@@ -139,7 +144,7 @@ final class ComponentDepartureAnnouncer {
             if (recent.takeOverflow(domain)) {
                 router.accept(StanzaBouncer.lossNotice(
                         domains,
-                        domain,
+                        Jid.of(domain),
                         "this component may have missed more departures than the server keeps; ping the participants"));
                 LOG.warn(
                         "component={} has reconnected after more departures than a node keeps, and may still show users who have left; restart it if it does",

@@ -157,7 +157,9 @@ public final class ComponentPresenceTracker {
     void onDetached(ComponentConnectionEntry removed, ClusterSessionDirectory.Cause cause) {
         String domain = removed.domain();
         ComponentConnectionEntry next = cluster.directory().active(domain);
-        if (next != null && next.index() < removed.index()) {
+        // In a pool, each instance has a connection that receives.
+        if (next != null
+                && (next.index() < removed.index() || senders.node().pools().isPool(domain))) {
             announcer.connectionChanged(domain);
         }
         if (cause == ClusterSessionDirectory.Cause.NODE_LOST && next != null && isHere(next)) {

@@ -19,6 +19,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
@@ -28,7 +29,8 @@ import org.trestle.xmpp.route.bus.StanzaDropReason;
  * them when it returns. The session that holds a lease is its term, and every routed stanza names its sender's session.
  *
  * <p>A successor starts only when all reachable nodes have applied its lease, so the fence precedes its first stanza. A program
- * that has closed its stream is not fenced, because all its stanzas were acknowledged before its lease ended. Thread-safe.
+ * that has closed its stream is not fenced, because all its stanzas were acknowledged before its lease ended. An instance of a pool is fenced as soon as its lease
+ * ends, because its successors are active already. Thread-safe.
  */
 public final class LeaseFence implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseFence.class);
@@ -53,11 +55,12 @@ public final class LeaseFence implements AutoCloseable {
 
     private void update(String address, Lease lease) {
         lease.history().stream()
-                .skip(lease.holder() == null ? 1 : 0)
+                .skip(lease.holder() == null && !LeaseAddress.isInPool(address) ? 1 : 0)
                 .filter(ending -> ending.cause() != Lease.Cause.CLOSED)
                 .forEach(ending -> {
                     if (bySession.putIfAbsent(
-                                    ending.session(), new Replaced(address, ending.instance(), new AtomicInteger()))
+                                    ending.session(),
+                                    new Replaced(LeaseAddress.jidOf(address), ending.instance(), new AtomicInteger()))
                             == null) {
                         oldestFirst.add(ending.session());
                     }

@@ -126,6 +126,9 @@ public final class OpenRequestTracker {
 
     /** Returns the {@link OpenRequest#session}, or null if the recipient has no lease. */
     private @Nullable String responderOf(String address) {
+        if (leases.poolOf(address).values().stream().anyMatch(Lease::isInUse)) {
+            return ""; // The instance is known when it has confirmed the request.
+        }
         Lease lease = leases.of(address);
         if (!lease.isInUse()) {
             return null;
@@ -195,7 +198,7 @@ public final class OpenRequestTracker {
 
     private boolean mayBeFromHolder(@Nullable Jid from) {
         return from != null
-                && (leases.of(from.domain()).isInUse()
+                && (leases.hasLease(from.domain(), Lease::isInUse)
                         || leases.of(from.toString()).isInUse()
                         || isService.test(from.domain()));
     }
@@ -335,10 +338,13 @@ public final class OpenRequestTracker {
                     }
                 }
                 List<Iq> due = new ArrayList<>();
-                Map<String, Lease> read = new HashMap<>();
+                Map<List<String>, Lease> read = new HashMap<>();
                 new LinkedHashMap<>(entries).forEach((key, entry) -> {
                     if (entry.queued == null) {
-                        check(key, entry, read.computeIfAbsent(entry.request.address(), leases::of), due);
+                        Lease lease = read.computeIfAbsent(
+                                List.of(entry.request.address(), entry.request.session()),
+                                responder -> leases.of(responder.get(0), responder.get(1)));
+                        check(key, entry, lease, due);
                     }
                 });
                 return due;

@@ -12,6 +12,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.handover.BridgeInstances;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
@@ -105,6 +106,12 @@ final class PresenceRecorder {
      * has ended, or that the newer one exists.
      */
     boolean hasPresenceOfSuccessor(Jid from, Watcher watcher) {
+        if (senders.node().pools().isPool(from.domain())) {
+            // An earlier call at this address may have been on another instance.
+            String owner = senders.node().handover().instances().holder(from);
+            return BridgeInstances.isInstance(owner)
+                    && index.contains(new PresenceSenderIdentity(from, owner), watcher);
+        }
         Binding now = senders.binding(from);
         return (now != null && index.contains(new PresenceSenderIdentity(from, now.session()), watcher))
                 || unverified.getOrDefault(from, Set.of()).stream().anyMatch(each -> index.contains(each, watcher));

@@ -47,7 +47,7 @@ record PresenceSenders(
     boolean exists(PresenceSenderIdentity from) {
         String domain = from.jid().domain();
         if (BridgeInstances.isInstance(from.session())) {
-            return node.handover().isValid(domain, from.session());
+            return node.handover().isValid(from.jid(), from.session());
         }
         if (!isAccount(from.jid())) {
             return isConnectedOrLeased(domain) || awaited.contains(domain);
@@ -64,6 +64,6 @@ record PresenceSenders(
 
     boolean isConnectedOrLeased(String domain) {
         return node.cluster().directory().active(domain) != null
-                || node.delivery().leases().of(domain).holder() != null;
+                || node.delivery().leases().hasLease(domain, lease -> lease.holder() != null);
     }
 }

@@ -62,6 +62,7 @@ public final class PresenceTracker {
         Consumer<Envelope> toComponent = departure -> unavailableSender.accept(null, departure);
         announcer = new ComponentDepartureAnnouncer(
                 node.cluster(),
+                node.pools(),
                 node.domains(),
                 node.limits(),
                 subscriptions,

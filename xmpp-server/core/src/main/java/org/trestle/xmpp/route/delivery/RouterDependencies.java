@@ -10,6 +10,7 @@ import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.pool.PoolRouter;
 
 /** The dependencies that the parts of the router share. */
 public record RouterDependencies(
@@ -18,6 +19,7 @@ public record RouterDependencies(
         Endpoints endpoints,
         DeliveryServices delivery,
         BridgeHandover handover,
+        PoolRouter pools,
         SessionLimits limits,
         JidPriorityClassifier priorities,
         SessionMemoryBudgets memory,

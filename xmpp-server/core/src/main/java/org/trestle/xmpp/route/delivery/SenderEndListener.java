@@ -1,7 +1,7 @@
 package org.trestle.xmpp.route.delivery;
 
 import java.util.ArrayList;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -12,6 +12,7 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.handover.BridgeInstances;
 import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
 
@@ -77,8 +78,8 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
         components.onDetached(connection, cause);
         String domain = connection.domain();
         ConnectorLeases leases = senders.node().delivery().leases();
-        boolean hasLostLease =
-                leases.of(domain).wasHeldBy(ConnectorSessions.sessionOf(domain, connection.connection()));
+        String session = ConnectorSessions.sessionOf(domain, connection.connection());
+        boolean hasLostLease = leases.of(domain, session).wasHeldBy(session);
         if (!senders.isConnectedOrLeased(domain)
                 && (hasLostLease || !senders.awaited().await(connection, cause))) {
             onComponentEnded(domain);
@@ -87,9 +88,11 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
 
     /** Withdraws the presence of a component that has lost its lease, unless the end of its last connection will do that. */
     public void onLeaseEnded(String address) {
+        String domain = LeaseAddress.jidOf(address);
         if (ConnectorLeases.isComponent(address)
-                && senders.node().cluster().directory().active(address) == null) {
-            onComponentEnded(address);
+                && senders.node().cluster().directory().active(domain) == null
+                && !(LeaseAddress.isInPool(address) && senders.isConnectedOrLeased(domain))) {
+            onComponentEnded(domain);
         }
     }
 
@@ -110,13 +113,14 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
         components.onComponentEnded(domain);
         BridgeHandover handover = senders.node().handover();
         withdrawPresence(
-                domain, instance -> !BridgeInstances.isInstance(instance) || !handover.isValid(domain, instance));
+                domain,
+                (address, instance) -> !BridgeInstances.isInstance(instance) || !handover.isValid(address, instance));
     }
 
-    /** Sends the departures for the presence from the matching instances of a component. */
-    public void withdrawPresence(String domain, Predicate<String> instances) {
+    /** Sends the departures for the presence from the matching addresses and instances of a component. */
+    public void withdrawPresence(String domain, BiPredicate<Jid, String> isWithdrawn) {
         for (PresenceSenderIdentity from : new ArrayList<>(index.senders())) {
-            if (from.jid().domain().equals(domain) && instances.test(from.session())) {
+            if (from.jid().domain().equals(domain) && isWithdrawn.test(from.jid(), from.session())) {
                 announceEnd(from, false, null);
             }
         }

@@ -79,13 +79,14 @@ public final class SessionPresenceTracker {
         boolean isOwnDeparture = BridgeInstances.isInstance(envelope.session())
                 || (envelope.session().isEmpty() && envelope.source() == null && envelope.hops() == 0);
         return new PresenceSenderIdentity(
-                from, isOwnDeparture ? envelope.session() : handover.instances().sender(from.domain()));
+                from,
+                isOwnDeparture ? envelope.session() : handover.instances().sender(from, envelope.senderSession()));
     }
 
     /** Forgets the presence that other instances of a bridge have sent from an address, because a newer one replaces it. */
     void forgetOtherInstances(PresenceSenderIdentity from, ClientSession session) {
         if (!senders.isAccount(from.jid())) {
-            List<String> known = handover.instances().known(from.jid().domain());
+            List<String> known = handover.instances().known(from.jid());
             session.lifecycle()
                     .whenRestored(() -> known.stream()
                             .filter(each -> !each.equals(from.session()))
@@ -170,7 +171,7 @@ public final class SessionPresenceTracker {
                 && mayBeOvertaken(routed, envelope, session)) {
             session.lifecycle().whenRestored(() -> broadcasts().correct(from, routed, session));
         }
-        session.lifecycle().whenRestored(() -> handover.joins().onReceived(session, routed));
+        session.lifecycle().whenRestored(() -> handover.joins().onReceived(session, routed, envelope.senderSession()));
     }
 
     /** Presence that a live session has directed at the recipient stays in effect. */
@@ -191,7 +192,7 @@ public final class SessionPresenceTracker {
         if (endpoints.get(watcher.audience()) instanceof ClientSession session
                 && (removed == null || !broadcasts().announcesEndOf(removed, session))) {
             // The entry stays until the delivery, so that a session that moves meanwhile takes it along.
-            Presence unavailable = Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to());
+            Presence unavailable = handover.withdrawalOf(from.jid(), from.session(), session, watcher.to());
             Runnable send =
                     () -> unavailableSender.accept(session, new Envelope(unavailable, null, 0, from.session(), 0));
             if (session.loop().inEventLoop()) {

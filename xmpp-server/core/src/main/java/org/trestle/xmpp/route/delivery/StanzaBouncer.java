@@ -83,10 +83,10 @@ public final class StanzaBouncer {
      * Returns the error that tells a component what it has missed because of a limit. Its stream is not ended instead, because that
      * would let any user interrupt its calls.
      */
-    public static Envelope lossNotice(LocalDomains domains, String component, String text) {
-        Jid server = Jid.of(domains.serverOf(component));
+    public static Envelope lossNotice(LocalDomains domains, Jid component, String text) {
+        Jid server = Jid.of(domains.serverOf(component.domain()));
         Element error = StanzaError.of(Condition.RESOURCE_CONSTRAINT, text).element();
-        return new Envelope(Message.of(Message.Type.ERROR, server, Jid.of(component), error), null, 0);
+        return new Envelope(Message.of(Message.Type.ERROR, server, component, error), null, 0);
     }
 
     /** An error for a stanza that is resent or routed again after a failure must not claim that the stanza had no effect. */

@@ -15,6 +15,7 @@ import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.CallsFeature;
+import org.trestle.feature.calls.join.BridgeChooser;
 import org.trestle.feature.calls.join.CallLocator;
 import org.trestle.feature.calls.join.CallRates;
 import org.trestle.feature.calls.join.JoinPageSettings;
@@ -141,6 +142,7 @@ public final class CallsCapability {
         Timers timers = node.timers();
         return new JoinRoute(
                 new CallLocator(cluster.rpc(), cluster::status, bridges, node.settings()::serverOf),
+                new BridgeChooser(cluster, () -> node.callBridges().list().size() > 1, bridges.mayReturn(), timers),
                 new CallAdmission(cluster, node.callBridges(), timers::now, node.random()),
                 new JoinPageSettings(cluster.tables(), node.origin()::named),
                 node::primaryDomain,

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.trestle.cluster.api.ClusterStatus;
@@ -30,9 +31,12 @@ public final class CallLocator {
      *
      * @param connected supplies their domains
      * @param ask sends an IQ request from the server to one of them
+     * @param mayReturn whether any bridge that has no connection may still continue its calls
      */
     public record LocalBridges(
-            Supplier<List<DomainJid>> connected, BiFunction<DomainJid, Element, CompletionStage<Iq>> ask) {}
+            Supplier<List<DomainJid>> connected,
+            BiFunction<DomainJid, Element, CompletionStage<Iq>> ask,
+            Predicate<String> mayReturn) {}
 
     /** @param serverOf returns the served domain that is the server of the bridge at an address */
     public CallLocator(

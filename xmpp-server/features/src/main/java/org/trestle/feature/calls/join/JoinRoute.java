@@ -56,6 +56,7 @@ public final class JoinRoute implements JsonRoute {
     private static final int PASSWORD_BYTES = 24;
 
     private final CallLocator search;
+    private final BridgeChooser chooser;
     private final CallAdmission admission;
     private final Supplier<@Nullable String> domain;
     private final Accounts accounts;
@@ -68,6 +69,7 @@ public final class JoinRoute implements JsonRoute {
     /** @param domain supplies the primary XMPP domain, to which the guests of spaces belong */
     public JoinRoute(
             CallLocator search,
+            BridgeChooser chooser,
             CallAdmission admission,
             JoinPageSettings page,
             Supplier<@Nullable String> domain,
@@ -76,6 +78,7 @@ public final class JoinRoute implements JsonRoute {
             Supplier<Instant> clock,
             LongSupplier nanoTime) {
         this.search = search;
+        this.chooser = chooser;
         this.admission = admission;
         this.domain = domain;
         this.accounts = accounts;
@@ -204,8 +207,9 @@ public final class JoinRoute implements JsonRoute {
         long askedAtIndex = admission.appliedIndex();
         // If the call ID belongs to a space that has refused the guest, still query the call bridges, exactly as for an
         // unknown call ID. The guest then cannot learn from the response or its timing that the space exists.
-        CompletionStage<List<CallLookupResponse>> lookedUp =
-                admission.policy().allowsIdEntry() ? search.ask(lookup) : CompletableFuture.completedFuture(List.of());
+        CompletionStage<List<CallLookupResponse>> lookedUp = admission.policy().allowsIdEntry()
+                ? search.ask(lookup).thenCompose(answers -> chooser.choose(lookup.call(), answers))
+                : CompletableFuture.completedFuture(List.of());
         return lookedUp.thenCompose(answers -> {
             if (!answers.isEmpty() && answers.get(0).kind() == CallLookupResponse.Kind.WELCOME) {
                 if (objection == null) {

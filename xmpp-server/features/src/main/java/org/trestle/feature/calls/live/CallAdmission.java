@@ -225,9 +225,9 @@ public final class CallAdmission {
     public CompletionStage<?> recordBridgeGuest(String guest, String call, Element request, long askedAtIndex) {
         String bridge = Jid.of(call).domain();
         CompletionStage<?> recorded = new BridgeGuestStore(cluster).add(guest, call);
-        return callBridges.hasHandover(nameOf(bridge))
+        return callBridges.hasHandover(nameOf(bridge)) || callBridges.isPool(nameOf(bridge))
                 ? recorded.thenCompose(
-                        done -> new AdmissionRequestStore(cluster).add(guest, bridge, request, askedAtIndex))
+                        done -> new AdmissionRequestStore(cluster).add(guest, Jid.of(call), request, askedAtIndex))
                 : recorded;
     }
 

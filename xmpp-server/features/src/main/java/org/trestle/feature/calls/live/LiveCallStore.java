@@ -16,6 +16,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -33,6 +35,7 @@ import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.RandomIds;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.call.Seat;
+import org.trestle.xmpp.placement.HostSelector;
 import org.trestle.xmpp.policy.DrainingSites;
 
 /**
@@ -148,7 +151,7 @@ public final class LiveCallStore {
     }
 
     /**
-     * Moves the call to another bridge if its bridge is unavailable or in a drained site. Unlike {@link #start}, it never
+     * Moves the call to another bridge if its bridge is unavailable or must give it up. Unlike {@link #start}, it never
      * starts a new call, and fails with {@link ErrorCategory#MISSING} if this call has ended. While there is no bridge,
      * it only keeps an interrupted call from ending.
      */
@@ -162,7 +165,7 @@ public final class LiveCallStore {
     private LiveCall hosted(LiveCall call) {
         Instant now = clock.instant();
         AvailableCallBridge host = hosts.available(call.bridge());
-        if (host == null || leavesDrainedSite(call)) {
+        if (host == null || leavesDrainedHost(call)) {
             return interruptedIfSilent(call).hostedBy(required(standbyOf(call)), now);
         }
         return touched(call);
@@ -194,16 +197,21 @@ public final class LiveCallStore {
         return isSilent(call) ? call.interrupted(clock.instant()) : call;
     }
 
-    /** Returns whether the call must move, because its site is draining and a bridge elsewhere can host it. */
-    public boolean leavesDrainedSite(LiveCall call) {
+    /** Returns whether the call must move, because its bridge or site is draining and another bridge can host it. */
+    public boolean leavesDrainedHost(LiveCall call) {
         AvailableCallBridge host = hosts.available(call.bridge());
-        if (host == null || !draining.isInEffect(host.site())) {
+        if (host == null || !(draining.isInEffect(host.site()) || drainOf(host) == Drain.MOVES_CALLS)) {
             return false;
         }
         AvailableCallBridge standby = standbyOf(call);
         return standby != null
                 && !draining.isInEffect(standby.site())
+                && drainOf(standby) == Drain.NONE
                 && standby.capacity() >= call.members().size();
+    }
+
+    private Drain drainOf(AvailableCallBridge host) {
+        return new BridgeDrains(tables).of(host.domain(), BridgeDrains.WHOLE_BRIDGE);
     }
 
     /**
@@ -220,14 +228,20 @@ public final class LiveCallStore {
         Map<String, Long> load = ReadSet.untracked(this::list).stream()
                 .collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
         String ownSite = cluster.sites().siteOf(cluster.self());
-        return hosts.available().stream()
+        List<HostSelector.Candidate<AvailableCallBridge>> candidates = hosts.available().stream()
                 .filter(host -> load.getOrDefault(host.domain(), 0L) < CallProtocol.MAX_CALLS_PER_BRIDGE)
                 .filter(host -> moving == null || !host.domain().equals(moving.bridge()))
-                .min(Comparator.comparing((AvailableCallBridge host) -> draining.isInEffect(host.site()))
-                        .thenComparing(host -> moving != null && Placement.isSameSite(moving.site(), host.site()))
-                        .thenComparing(host -> load.getOrDefault(host.domain(), 0L))
-                        .thenComparing(host -> !Placement.isSameSite(ownSite, host.site())))
-                .orElse(null);
+                .sorted(Comparator.comparing(host -> !Placement.isSameSite(ownSite, host.site())))
+                .map(host -> new HostSelector.Candidate<>(
+                        host, drainOf(host), penaltyOf(host, moving), load.getOrDefault(host.domain(), 0L)))
+                .toList();
+        return moving == null ? HostSelector.forNewCall(candidates) : HostSelector.forRunningCall(candidates);
+    }
+
+    /** A bridge in a drained site is the last choice. Before it comes one in the site that a call is leaving. */
+    private int penaltyOf(AvailableCallBridge host, @Nullable LiveCall moving) {
+        return (draining.isInEffect(host.site()) ? 2 : 0)
+                + (moving != null && Placement.isSameSite(moving.site(), host.site()) ? 1 : 0);
     }
 
     private AvailableCallBridge required(@Nullable AvailableCallBridge host) {
@@ -236,8 +250,11 @@ public final class LiveCallStore {
                     ErrorCategory.BUSY,
                     hosts.available().isEmpty()
                             ? "no call bridge that hosts spaces is connected (\"bridge status\")"
-                            : "every call bridge has reached its limit of " + CallProtocol.MAX_CALLS_PER_BRIDGE
-                                    + " calls");
+                            : "every call bridge "
+                                    + (hosts.available().stream().anyMatch(each -> drainOf(each) != Drain.NONE)
+                                            ? "is drained or "
+                                            : "")
+                                    + "has reached its limit of " + CallProtocol.MAX_CALLS_PER_BRIDGE + " calls");
         }
         // Concurrent calls for one bridge conflict only at its limit.
         RowFilter filter = new RowFilter.TextField(host.domain());

@@ -45,6 +45,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.ManualTimers;
 
 /** Uses two nodes with one call bridge each. The guest connects to the first node, and the call is on the second. */
 @Timeout(60)
@@ -68,7 +69,8 @@ final class JoinRouteTest {
         return new CallLocator.LocalBridges(
                 () -> List.of(DomainJid.of(domain)),
                 (component, content) -> CompletableFuture.completedFuture(
-                        answer.apply(Iq.of(Iq.Type.SET, DomainJid.of("example.com"), component, "1", content))));
+                        answer.apply(Iq.of(Iq.Type.SET, DomainJid.of("example.com"), component, "1", content))),
+                bridge -> false);
     }
 
     @BeforeEach
@@ -89,6 +91,7 @@ final class JoinRouteTest {
                 bridge -> "example.com");
         listener = new TestHttpServer(new JoinRoute(
                 search,
+                new BridgeChooser(spaces, () -> true, bridge -> false, new ManualTimers()),
                 spaces.admission,
                 new JoinPageSettings(spaces.tables(), () -> "https://edge.example.com"),
                 () -> "example.com",

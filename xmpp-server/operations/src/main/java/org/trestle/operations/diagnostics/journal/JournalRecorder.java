@@ -15,6 +15,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ObservedLeaderChange;
+import org.trestle.xmpp.lease.ConnectorLeases;
 
 /**
  * Records the cluster events that this node observes. Events are recorded only while the node is serving clients. After
@@ -119,6 +120,10 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
     }
 
     private void updateLocation(String jid, boolean lost) {
+        if (!new ConnectorLeases(cluster, timers).poolOf(jid).isEmpty()) {
+            locations.remove(jid); // A pool receives on several nodes at once.
+            return;
+        }
         ComponentConnectionEntry now = cluster.directory().active(jid);
         BridgeLocation before = locations.get(jid);
         if (now == null) {

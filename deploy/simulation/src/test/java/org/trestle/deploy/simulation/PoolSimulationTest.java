@@ -1,0 +1,44 @@
+package org.trestle.deploy.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.trestle.deploy.simulation.loader.Defect;
+
+/** Runs fixed seeds of the {@link PoolScenario}, and checks that it can fail. */
+@Tag("slow")
+class PoolSimulationTest {
+    private static final int SEEDS = 40;
+
+    private static Simulator simulator;
+
+    @BeforeAll
+    static void load() throws ReflectiveOperationException {
+        simulator = Simulator.load(PoolScenario.Runner.class);
+    }
+
+    @Test
+    void eachCallIsOnOneInstanceAndAFailureAffectsOnlyItsOwnCalls() {
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            assertEquals(
+                    List.of(),
+                    simulator.run(seed, "", null).problems(),
+                    "see: JAVA_OPTS=-Dtrestle.pools=true deploy/simulate trace " + seed);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = "POOL_.*")
+    void aPlantedBugIsFound(Defect defect) {
+        assertTrue(LongStream.rangeClosed(1, SEEDS)
+                .anyMatch(seed -> simulator.run(seed, defect.name(), null).problems().stream()
+                        .anyMatch(defect::causes)));
+    }
+}

@@ -1,0 +1,122 @@
+package org.trestle.xmpp.handover;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.Pools;
+
+/**
+ * Sends an instance of a pool the departures of the participants that it may still have in memory, but whose calls it has lost. That
+ * happens after a move, and when a program returns from a failure. The instance's reactions are fenced. The node with its connection
+ * does this. Thread-safe.
+ */
+final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
+    /** A program that closes its stream has read what it was sent this long before. */
+    private static final Duration READ_TIME = Duration.ofSeconds(1);
+
+    private record Task(String session, Jid call) {}
+
+    private final BridgeInstances instances;
+    private final Pools pools;
+    private final CallRecordStore records;
+    private final BiConsumer<ComponentConnectionEntry, Presence> writer;
+    private final Set<String> changedSessions = ConcurrentHashMap.newKeySet();
+    private final Set<Task> tasks = ConcurrentHashMap.newKeySet();
+
+    FormerOwnerNotifier(
+            BridgeInstances instances, CallRecordStore records, BiConsumer<ComponentConnectionEntry, Presence> writer) {
+        this.instances = instances;
+        this.pools = instances.pools();
+        this.records = records;
+        this.writer = writer;
+    }
+
+    @Override
+    public void attached(ComponentConnectionEntry connection) {
+        String session = ConnectorSessions.sessionOf(connection.domain(), connection.connection());
+        if (pools.isPool(connection.domain()) && ConnectorSessions.isSession(session)) {
+            changedSessions.add(session);
+        }
+    }
+
+    /** What was written to the connection may have been lost with it. */
+    @Override
+    public void detached(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
+        attached(connection);
+    }
+
+    /** The call's former owner may be alive, or its program may have connected again before the call has moved. */
+    void onMoved(CallPlacement placement) {
+        String former = placement.formers().get(0).instance().name();
+        pools.instances(placement.call().domain()).stream()
+                .filter(each ->
+                        each.name().equals(former) && placement.changed().equals(placement.since()))
+                .forEach(each -> tasks.add(new Task(each.session(), placement.call())));
+    }
+
+    /** Called about once a second while this node serves. */
+    void tick() {
+        for (String session : List.copyOf(changedSessions)) {
+            changedSessions.remove(session);
+            if (connectionHere(session) != null) {
+                records.all(ConnectorSessions.domainOf(session))
+                        .forEach(each -> tasks.add(new Task(session, each.call)));
+            }
+        }
+        tasks.removeIf(this::tryNotify);
+    }
+
+    private @Nullable ComponentConnectionEntry connectionHere(String session) {
+        ComponentConnectionEntry connection = pools.connectionOf(session);
+        return connection != null && connection.node().equals(pools.cluster().self()) ? connection : null;
+    }
+
+    /** Returns false while the call has not arrived at its successor, because it may yet return to this instance. */
+    private boolean tryNotify(Task task) {
+        ComponentConnectionEntry connection = connectionHere(task.session);
+        CallRecord record = connection == null ? null : records.find(task.call);
+        CallPlacement placement = pools.placements().find(task.call);
+        if (connection == null
+                || record == null
+                || (placement != null && placement.session().equals(task.session))) {
+            return true;
+        }
+        String owner = instances.holder(task.call);
+        if (placement != null
+                && (owner.equals(BridgeInstances.NONE)
+                        || (!placement.formers().isEmpty() && !record.isCompleteAt(owner)))) {
+            return false;
+        }
+        Lease lease = pools.leases().of(task.call.domain(), task.session);
+        Lease.Holder holder = lease.holder();
+        if (holder != null) {
+            boolean hasOwned = instances.endOf(task.call, instances.idAt(task.call, task.session)) != null;
+            record.seats().stream()
+                    .filter(seat -> seat.knownTo.contains(holder.instance().name())
+                            && (hasOwned || mayHaveMissedDeparture(seat, lease, task.session)))
+                    .forEach(seat ->
+                            writer.accept(connection, Presence.of(Presence.Type.UNAVAILABLE, seat.user, seat.address)));
+        }
+        return true;
+    }
+
+    private static boolean mayHaveMissedDeparture(Seat seat, Lease lease, String session) {
+        if (lease.history().isEmpty() || seat.instance.equals(BridgeInstances.idOf(session))) {
+            return false;
+        }
+        return seat.state != Seat.State.LEFT
+                || lease.history().stream()
+                        .anyMatch(ending -> ending.cause() != Lease.Cause.CLOSED
+                                || seat.changed.isAfter(ending.time().minus(READ_TIME)));
+    }
+}

@@ -1,0 +1,106 @@
+package org.trestle.xmpp.placement;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.connector.PingHabit;
+import org.trestle.protocol.connector.ProgramState;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
+
+/**
+ * The call bridges whose instances are all active, as this node's copy of the log shows them. Stateless and thread-safe.
+ *
+ * @param isPool whether a domain belongs to a call bridge with that setting
+ */
+public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> isPool, Timers timers) {
+    public static final int MAX_INSTANCES = 16;
+
+    /** The leases of a pool, including those of instances that have gone. */
+    public static final int MAX_LEASES = 4 * MAX_INSTANCES;
+
+    /** A connector that has not reported on its program after this time is of release 1.2. */
+    private static final Duration REPORT_TIME = Duration.ofSeconds(3);
+
+    /** Creates the view for callers that ask only about the addresses of components. */
+    public static Pools of(Cluster cluster, CallBridges bridges, Timers timers) {
+        return new Pools(
+                cluster,
+                new ConnectorLeases(cluster, timers),
+                address -> bridges.isPool(ComponentAddresses.presumedNameOf(address, bridges::isComponent)),
+                timers);
+    }
+
+    public boolean isPool(String domain) {
+        return isPool.test(domain);
+    }
+
+    public CallPlacementStore placements() {
+        return new CallPlacementStore(cluster.tables());
+    }
+
+    public BridgeDrains drains() {
+        return new BridgeDrains(cluster.tables());
+    }
+
+    /** Returns the instances that hold a lease, in the order of their names. */
+    public List<PoolInstance> instances(String domain) {
+        List<PoolInstance> all = new ArrayList<>();
+        for (Lease lease : leases.poolOf(domain).values()) {
+            Lease.Holder holder = lease.holder();
+            if (holder != null) {
+                ComponentConnectionEntry connection = connectionOf(holder.session());
+                all.add(new PoolInstance(
+                        holder,
+                        connection,
+                        drains().of(domain, holder.instance().name()),
+                        connection != null && !lease.isYielding() && works(domain, holder)));
+            }
+        }
+        return all;
+    }
+
+    private boolean works(String domain, Lease.Holder holder) {
+        return holder.program() == ProgramState.WORKING
+                || (holder.program() == ProgramState.UNKNOWN
+                        && (pingHabit(domain) == PingHabit.IGNORES
+                                || holder.since().plus(REPORT_TIME).isBefore(timers.now())));
+    }
+
+    /** Returns how the pool's program treats pings, which shows what the silence of a new instance means. */
+    public PingHabit pingHabit(String domain) {
+        return leases.poolOf(domain).values().stream()
+                        .anyMatch(each -> each.pairing().pings() != PingHabit.IGNORES)
+                ? PingHabit.ANSWERS
+                : PingHabit.IGNORES;
+    }
+
+    /** Returns the connection that receives the stanzas of a connector's session, or null. */
+    public @Nullable ComponentConnectionEntry connectionOf(String session) {
+        return ConnectorSessions.newestConnection(cluster.directory(), session);
+    }
+
+    public boolean isLeased(String domain, String session) {
+        return leases.of(domain, session).isHeldBy(session);
+    }
+
+    /** Returns the owners of a call in the form of a lease. */
+    public Lease leaseOf(CallPlacement placement) {
+        return placement.asLease(leases.of(placement.call().domain(), placement.session()));
+    }
+
+    /** Returns whether the log may already have given a call to another instance, although this node has not applied that. */
+    public boolean isChangingOwner(CallPlacement placement) {
+        return placement.state() != CallPlacement.State.RUNNING
+                || !isLeased(placement.call().domain(), placement.session());
+    }
+}

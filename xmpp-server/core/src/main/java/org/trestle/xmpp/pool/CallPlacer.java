@@ -1,0 +1,195 @@
+package org.trestle.xmpp.pool;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.base.budget.BudgetShares;
+import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.ResourceBudget;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.StateBudgets;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaErrorException;
+import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.CallPlacement.State;
+import org.trestle.xmpp.placement.HostSelector;
+import org.trestle.xmpp.placement.PoolInstance;
+import org.trestle.xmpp.placement.Pools;
+import org.trestle.xmpp.policy.SessionBudgets;
+
+/**
+ * Gives the new calls of pools their instances, and knows the load of each. A placement is charged to the principal that has caused it
+ * until it ends, so joins to made-up calls use up only their sender's share. Thread-safe.
+ */
+public final class CallPlacer implements AutoCloseable {
+    /** The budget allows one placement for this much of the replicated state's share for rooms, which also has its participants. */
+    private static final int STATE_BYTES_PER_PLACEMENT = 2048;
+
+    private static final int MIN_PLACEMENTS = 1000;
+
+    private static final StanzaError NO_ROOM = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the server cannot place another call for this sender; leave the calls that are not needed, and try again in a minute");
+
+    /** @param isForGuest whether it lasts only until the admitted guest has joined */
+    private record Charge(Runnable release, boolean isForGuest) {}
+
+    private final Pools pools;
+    private final BudgetShares shares;
+    private final ListenerRegistration subscription;
+    private final Object lock = new Object();
+    private final Map<Jid, CallPlacement> known = new HashMap<>();
+    private final Map<Jid, Charge> charges = new HashMap<>();
+
+    /** For each session, its placements and, separately, those of them that are not idle together with this node's reservations. */
+    private final Map<String, Integer> placementCounts = new HashMap<>();
+
+    private final Map<String, Integer> loads = new HashMap<>();
+
+    /** The placements that this node is committing. */
+    private final Map<Jid, CompletableFuture<?>> pending = new HashMap<>();
+
+    public CallPlacer(Pools pools, MeterRegistry registry) {
+        this.pools = pools;
+        shares = new ResourceBudget(SessionBudgets.CALL_PLACEMENTS, limit(), registry).perPrincipal();
+        subscription = pools.placements().onChanged(this::update);
+        synchronized (lock) {
+            pools.placements().all("").forEach(each -> update(each.call(), each));
+        }
+    }
+
+    private long limit() {
+        return Math.max(
+                MIN_PLACEMENTS,
+                pools.cluster().tables().use(StateBudgets.STATE_ROOMS).limit() / STATE_BYTES_PER_PLACEMENT);
+    }
+
+    private void update(Jid call, @Nullable CallPlacement now) {
+        synchronized (lock) {
+            count(now == null ? known.remove(call) : known.put(call, now), -1);
+            count(now, 1);
+            Charge charge = charges.get(call);
+            if (charge != null && (now == null || (charge.isForGuest && now.state() == State.RUNNING))) {
+                charges.remove(call);
+                charge.release.run();
+            }
+        }
+    }
+
+    private void count(@Nullable CallPlacement placement, int change) {
+        if (placement != null) {
+            add(placementCounts, placement.session(), change);
+            add(loads, placement.session(), placement.state() == State.IDLE ? 0 : change);
+        }
+    }
+
+    private static void add(Map<String, Integer> counts, String session, int change) {
+        if (counts.merge(session, change, Integer::sum) == 0) {
+            counts.remove(session);
+        }
+    }
+
+    /** Returns the sessions that have placements. */
+    List<String> owners() {
+        synchronized (lock) {
+            return placementCounts.keySet().stream().sorted().toList();
+        }
+    }
+
+    /** An instance that counts as having one more call until {@link #release} is called. */
+    final class Reservation {
+        final PoolInstance instance;
+        private boolean isReleased;
+
+        private Reservation(PoolInstance instance) {
+            this.instance = instance;
+            add(loads, instance.session(), 1);
+        }
+
+        void release() {
+            synchronized (lock) {
+                add(loads, instance.session(), isReleased ? 0 : -1);
+                isReleased = true;
+            }
+        }
+    }
+
+    /**
+     * Chooses one of these instances, or returns null.
+     *
+     * @param rule one of the methods of {@link HostSelector}
+     */
+    @Nullable
+    Reservation reserve(
+            Jid call,
+            List<PoolInstance> instances,
+            Function<List<HostSelector.Candidate<PoolInstance>>, @Nullable PoolInstance> rule) {
+        synchronized (lock) {
+            // Nodes that place different calls at once must not all prefer the same one of two equal instances.
+            PoolInstance chosen = rule.apply(instances.stream()
+                    .sorted(PoolRouter.affinityTo(call))
+                    .map(each -> each.withCalls(loads.getOrDefault(each.session(), 0)))
+                    .toList());
+            return chosen == null ? null : new Reservation(chosen);
+        }
+    }
+
+    /**
+     * Places a call on the reserved instance unless it has a placement by then, and releases the reservation. The caller reads the
+     * table afterwards. The stage fails with {@link StanzaErrorException} if the payer's share is used up.
+     */
+    CompletionStage<?> place(Jid call, Reservation reservation, State state, Principal payer) {
+        CompletableFuture<Object> result = new CompletableFuture<>();
+        result.whenComplete((done, failure) -> reservation.release());
+        CompletableFuture<?> earlier;
+        Runnable release;
+        synchronized (lock) {
+            earlier = pending.get(call);
+            shares.budget().setLimit(limit());
+            release = earlier == null && admitsRow(payer) ? shares.tryHold(payer, 1) : null;
+            if (release != null) {
+                pending.put(call, result);
+            }
+        }
+        if (release == null) {
+            reservation.release();
+            return earlier != null ? earlier : CompletableFuture.failedFuture(new StanzaErrorException(NO_ROOM));
+        }
+        CallPlacement placement = CallPlacement.on(
+                reservation.instance.holder(), call, state, pools.timers().now());
+        pools.placements().replace(call, null, placement).whenComplete((outcome, failure) -> {
+            synchronized (lock) {
+                pending.remove(call);
+                CallPlacement now = pools.placements().find(call);
+                boolean isOwn = now != null
+                        && now.term().equals(placement.term())
+                        && now.since().equals(placement.since())
+                        && (state == State.RUNNING || now.state() != State.RUNNING);
+                if (!isOwn || charges.putIfAbsent(call, new Charge(release, state == State.RESERVED)) != null) {
+                    release.run();
+                }
+            }
+            if (failure == null) {
+                result.complete(placement);
+            } else {
+                result.completeExceptionally(failure);
+            }
+        });
+        return result;
+    }
+
+    private boolean admitsRow(Principal payer) {
+        return pools.cluster().tables().admits(StateBudgets.STATE_ROOMS, payer.priority());
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+    }
+}

@@ -1,0 +1,304 @@
+package org.trestle.operations.bridges;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.callbridge.BridgeDrains.Drain;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.address.ComponentAddresses;
+import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.ReadSet;
+import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.domains.ComponentArguments;
+import org.trestle.operations.drain.DrainCommands;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.handover.HandoverReport;
+import org.trestle.xmpp.placement.Pools;
+import org.trestle.xmpp.pool.PoolReport;
+
+/** The commands {@code xmpp callbridge pool}, {@code drain} and {@code undrain}. */
+public final class BridgePoolCommands implements Subsystem {
+    private static final String WAIT = "--wait";
+    private static final String MOVE = "--move";
+    private static final String FORCE = "--force";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    private final Cluster cluster;
+    private final CallBridges callBridges;
+    private final ClusterWideSettingsStore settings;
+    private final Pools pools;
+    private final LiveCallStore spaceCalls;
+
+    public BridgePoolCommands(Cluster cluster, CallBridges callBridges, Timers timers, SecureRandom random) {
+        this.cluster = cluster;
+        this.callBridges = callBridges;
+        this.settings = new ClusterWideSettingsStore(cluster.tables());
+        this.pools = Pools.of(cluster, callBridges, timers);
+        this.spaceCalls = new LiveCallStore(cluster, timers::now, random);
+    }
+
+    @Override
+    public String name() {
+        return "pools of call bridges";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<BridgePoolCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.transaction(
+                        "xmpp callbridge pool",
+                        "<name> <on|off>",
+                        "sets whether all instances of a call bridge are active and share its calls; each needs a connector",
+                        BridgePoolCommands::setPool),
+                CommandDefinition.changingValue(
+                        BridgePoolCommands::drains,
+                        CommandDefinition.transaction(
+                                "xmpp callbridge drain",
+                                "<name> [<instance>] [--wait [TIME]] [--move] [--force]",
+                                "places no new call on a call bridge, or on one instance of a pool; --wait: waits until its calls have ended;"
+                                        + " --move: hands them over",
+                                BridgePoolCommands::drain)),
+                CommandDefinition.changingValue(
+                        BridgePoolCommands::drains,
+                        CommandDefinition.transaction(
+                                "xmpp callbridge undrain",
+                                "<name> [<instance>]",
+                                "ends the drain of a call bridge, or of one instance of a pool; it gets new calls again",
+                                BridgePoolCommands::undrain)));
+    }
+
+    private Map<String, Drain> drains() {
+        return pools.drains().all();
+    }
+
+    private String bridgeOf(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.require(cluster);
+        CallBridge bridge = callBridges.find(ComponentArguments.name(cluster.tables(), request.argument(0)));
+        if (bridge == null) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    "there is no call bridge " + request.argument(0)
+                            + "; \"xmpp callbridge list\" shows the call bridges");
+        }
+        return bridge.name();
+    }
+
+    private List<String> addressesOf(String name) {
+        return ComponentAddresses.all(name, settings.domainNames());
+    }
+
+    private void requireLevel() throws ConsoleException {
+        if (cluster.level() < Cluster.LEVEL_ORDERED_HANDOVER) {
+            throw conflict("pools and drains of call bridges need feature level " + Cluster.LEVEL_ORDERED_HANDOVER
+                    + "; upgrade all nodes first");
+        }
+    }
+
+    private static ConsoleException conflict(String reason) {
+        return new ConsoleException(ErrorCategory.CONFLICT, reason + "; nothing was changed");
+    }
+
+    private Confirmation setPool(ConsoleRequest request) throws ConsoleException {
+        boolean isPool = switch (request.argument(1)) {
+            case "on" -> true;
+            case "off" -> false;
+            default -> throw new ConsoleException("the pool must be on or off; nothing was changed");
+        };
+        String name = bridgeOf(request);
+        if (isPool) {
+            requireLevel();
+        }
+        if (isPool != callBridges.isPool(name)) {
+            for (String address : addressesOf(name)) {
+                if (isPool) {
+                    requireConnectors(address);
+                } else {
+                    requireNoCalls(address);
+                }
+            }
+        }
+        Await.appliedEverywhere(cluster, callBridges.setPool(name, isPool));
+        awaitLeases(name, isPool);
+        if (!isPool) {
+            return Confirmation.of(
+                    "callbridge " + name + " has one active instance; any others connect again as its standbys");
+        }
+        String shared = "the instances of callbridge " + name + " share its calls";
+        return callBridges.hasHandover(name)
+                ? Confirmation.of(shared)
+                : Confirmation.of(
+                        shared,
+                        "the calls of a failed instance end, unless you run \"xmpp callbridge handover " + name
+                                + " on\"");
+    }
+
+    private void requireConnectors(String address) throws ConsoleException {
+        for (ComponentConnectionEntry connection : cluster.directory().attachments(address)) {
+            String session = ConnectorSessions.sessionOf(address, connection.connection());
+            if (!ReadSet.untracked(() -> pools.isLeased(address, session))) {
+                throw conflict(address
+                        + " is connected without a connector, which every instance of a pool needs; set one up with"
+                        + " \"trestle connector init\". Packaged bridges share their calls without a pool");
+            }
+        }
+    }
+
+    private void requireNoCalls(String address) throws ConsoleException {
+        int calls = ReadSet.untracked(() -> PoolReport.of(pools, address)).stream()
+                .mapToInt(PoolReport::calls)
+                .sum();
+        if (calls > 0) {
+            throw conflict(address + " has running calls (" + calls
+                    + "); drain its instances, and try again when the calls have ended");
+        }
+    }
+
+    /** The connected instances keep their streams, while the nodes give them the leases that the setting requires. */
+    private void awaitLeases(String name, boolean isPool) throws ConsoleException {
+        List<String> addresses = addressesOf(name);
+        long start = System.nanoTime();
+        while (addresses.stream()
+                .anyMatch(each -> isPool
+                        ? pools.leases().of(each).holder() != null
+                        : !pools.instances(each).isEmpty())) {
+            if (System.nanoTime() - start > Await.CHANGE_TIMEOUT.toNanos()) {
+                throw new ConsoleException(
+                        ErrorCategory.BUSY,
+                        "the setting has changed, but the instances have not followed it yet; see \"xmpp callbridge status "
+                                + name + "\"");
+            }
+            pause();
+        }
+    }
+
+    private DrainTarget targetOf(ConsoleRequest request) throws ConsoleException {
+        String name = bridgeOf(request);
+        String instance = request.argumentOrNull(1);
+        if (callBridges.isPool(name)) {
+            return ReadSet.untracked(() -> DrainedInstance.find(pools, name, addressesOf(name), instance));
+        }
+        if (instance != null) {
+            throw conflict(
+                    name + " is no pool; omit the instance to drain the whole bridge, or use \"xmpp callbridge switch "
+                            + name + "\" for a standby");
+        }
+        List<String> others = callBridges.list().stream()
+                .filter(each -> !each.name().equals(name))
+                .flatMap(each -> addressesOf(each.name()).stream())
+                .toList();
+        return new DrainedBridge(pools, spaceCalls, name, addressesOf(name), others);
+    }
+
+    private Confirmation drain(ConsoleRequest request) throws ConsoleException {
+        Duration timeout = request.has(WAIT) ? DrainCommands.time(request.option(WAIT)) : Duration.ZERO;
+        DrainTarget target = targetOf(request);
+        requireLevel();
+        boolean hasAlternative = target.hasAlternative();
+        if (!hasAlternative && !request.has(FORCE)) {
+            throw conflict("no other " + target.kind()
+                    + " accepts calls, so new calls would be refused; start or undrain one, or add " + FORCE);
+        }
+        if (request.has(MOVE) && !target.canMoveCalls(callBridges.hasHandover(target.bridge()))) {
+            throw conflict("the calls of " + target.description() + " cannot be moved; " + target.howToMove()
+                    + ", or omit " + MOVE);
+        }
+        Set<Jid> calls = ReadSet.untracked(target::calls);
+        Drain drain = request.has(MOVE) ? Drain.MOVES_CALLS : Drain.KEEPS_CALLS;
+        Await.appliedEverywhere(cluster, pools.drains().set(target.bridge(), target.instance(), drain));
+        String undo = "\"xmpp callbridge undrain " + (target.bridge() + " " + target.instance()).strip()
+                + "\" gives it new calls again";
+        if (!request.has(WAIT) || !awaitEmpty(request, target, timeout)) {
+            return Confirmation.of(target.description() + " is draining; " + target.progress(), undo);
+        }
+        String drained = target.description() + " has no calls, and can be stopped";
+        HandoverReport report = request.has(MOVE) ? awaitHandover(target, calls) : null;
+        if (report == null || report.total() == 0) {
+            return Confirmation.of(drained, undo);
+        }
+        if (!report.hasTakenAllBack()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    drained + ", but not everybody is still in a call; " + report.summary()
+                            + "; the removed users must join again; check the logs of the other instances");
+        }
+        return Confirmation.of(drained, report.summary(), undo);
+    }
+
+    /** Returns false if the operator has stopped waiting. */
+    private boolean awaitEmpty(ConsoleRequest request, DrainTarget target, Duration timeout) throws ConsoleException {
+        long start = System.nanoTime();
+        String reported = "";
+        while (true) {
+            pause(); // The first pause lets the placements finish that were decided before the drain.
+            if (!target.isDraining()) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "somebody has ended the drain of " + target.description() + ", so do not stop it");
+            }
+            // A node without a quorum does not know of the latest calls.
+            if (target.calls().isEmpty() && cluster.serving()) {
+                ReadBarrier.require(cluster);
+                if (target.calls().isEmpty()) {
+                    return true;
+                }
+            }
+            String progress = target.progress();
+            if (System.nanoTime() - start >= timeout.toNanos()) {
+                throw new ConsoleException(
+                        ErrorCategory.BUSY,
+                        target.description() + " is not empty after " + timeout.toSeconds() + " s (" + progress
+                                + "). The drain continues; \"xmpp callbridge status " + target.bridge()
+                                + "\" shows its progress");
+            }
+            if (!progress.equals(reported) && !request.progress(progress)) {
+                return false;
+            }
+            reported = progress;
+            pause();
+        }
+    }
+
+    private HandoverReport awaitHandover(DrainTarget target, Set<Jid> calls) throws ConsoleException {
+        long start = System.nanoTime();
+        HandoverReport report = target.handoverOf(calls);
+        while (report.waiting() > 0 && System.nanoTime() - start < HandoverConfirmation.TIMEOUT.toNanos()) {
+            pause();
+            report = target.handoverOf(calls);
+        }
+        return report;
+    }
+
+    private Confirmation undrain(ConsoleRequest request) throws ConsoleException {
+        DrainTarget target = targetOf(request);
+        Await.appliedEverywhere(cluster, pools.drains().set(target.bridge(), target.instance(), Drain.NONE));
+        return Confirmation.of(
+                target.description() + " gets new calls" + (target.isConnected() ? "" : " when it connects"));
+    }
+
+    private static void pause() throws ConsoleException {
+        Await.withoutTimeout(new CompletableFuture<Boolean>()
+                .completeOnTimeout(true, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+    }
+}
