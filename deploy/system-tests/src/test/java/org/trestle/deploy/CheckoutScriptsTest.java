@@ -73,6 +73,17 @@ final class CheckoutScriptsTest {
         assertTrue(Files.readAllLines(Path.of("../.ci/run")).contains(".ci/check-files"));
     }
 
+    /** The release check gives the linters one of its cores, which they would keep for long with a lower priority. */
+    @Test
+    void theLintersKeepThePriorityOfTheirCaller() throws Exception {
+        // These fields are the nice value and the scheduling policy.
+        Path maven = Files.writeString(checkout.resolve("mvn"), "#!/bin/sh\ncut -d ' ' -f 19,41 /proc/self/stat\n");
+        assertTrue(maven.toFile().setExecutable(true));
+        assertEquals(
+                Shell.run(maven.toString()),
+                Shell.run("env", "PATH=" + checkout + ":" + System.getenv("PATH"), "../.ci/lint"));
+    }
+
     @Test
     void buildRecordsItsCommitOrSaysThatItHasNone() throws Exception {
         git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-q", "-m", "first");

@@ -16,6 +16,7 @@ import org.trestle.deploy.check.Job.Load;
  * Runs the jobs that have no result for their inputs, and records the results.
  *
  * <p>One job runs per core. A cluster can use two cores, so a job with one process runs beside it, if necessary from a later stage.
+ * The clusters together take longest, so the next one starts as soon as it fits, also ahead of earlier jobs with one process.
  * Only the last stage runs one cluster per core when nothing else is left. While a whole core stays idle because tests wait for timers, one more job with one process starts.
  */
 final class Scheduler {
@@ -135,15 +136,26 @@ final class Scheduler {
             return Optional.empty();
         }
         boolean hasRoomForCluster = count(Load.CLUSTER) < Math.max(1, host.cores() / CORES_PER_CLUSTER);
-        Optional<Job> preferred = pending.stream()
-                .filter(job -> hasRoomForCluster || job.load() == Load.PROCESS)
-                .findFirst()
+        Optional<Job> preferred = (hasRoomForCluster ? nextCluster().or(() -> pending.stream().findFirst()) : nextProcess())
                 .or(() -> pending.stream().findFirst().filter(job -> job.stage().equals(Plan.REST)));
         return preferred.filter(job -> switch (job.load()) {
             case ALONE -> running.isEmpty();
             case CLUSTER -> running.size() < host.cores();
             case PROCESS -> running.size() < host.cores() || host.hasIdleCore();
         });
+    }
+
+    /** A cluster does not overtake a job that is waiting to run alone, because that job would never find the host idle. */
+    private Optional<Job> nextCluster() {
+        return pending.isEmpty() || pending.get(0).load() == Load.ALONE
+                ? Optional.empty()
+                : pending.stream()
+                        .filter(job -> job.load() == Load.CLUSTER && !job.stage().equals(Plan.REST))
+                        .findFirst();
+    }
+
+    private Optional<Job> nextProcess() {
+        return pending.stream().filter(job -> job.load() == Load.PROCESS).findFirst();
     }
 
     private long count(Load load) {

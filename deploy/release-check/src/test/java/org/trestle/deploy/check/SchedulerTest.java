@@ -112,6 +112,14 @@ final class SchedulerTest implements Host {
     }
 
     @Test
+    void aClusterOvertakesProcessesButNotAJobThatWaitsToRunAlone() throws Exception {
+        call(List.of(job("a"), job("b"), job("browser", Load.ALONE), job("one", Load.CLUSTER), job("two", Load.CLUSTER)));
+        assertEquals(List.of("one", "a"), started);
+        pass("a", "one", "b", "browser");
+        assertEquals(List.of("one", "a", "b", "browser", "two"), started);
+    }
+
+    @Test
     void clustersOfTheLastStageOverlapOnDifferentPorts() throws Exception {
         call(List.of(job("one", Plan.REST, Load.CLUSTER, "1"), job("two", Plan.REST, Load.CLUSTER, "1")));
         assertEquals(Map.of("one", 1, "two", 2), forks);
