@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +48,8 @@ final class FileRecordingTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void onlyACopyStoresWhatAFailedFlushHasLost(@TempDir Path data, @TempDir Path crashed) {
         String content = "x" + "\0".repeat(9000) + "y" + "\0".repeat(9000);
         Path file = data.resolve("file");

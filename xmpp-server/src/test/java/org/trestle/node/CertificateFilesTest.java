@@ -26,6 +26,7 @@ import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.openssl.jcajce.JceOpenSSLPKCS8EncryptorBuilder;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.certificates.DomainCertificateRenewer;
@@ -49,6 +50,8 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
 
 /** Tests installing CA-issued certificates from an operator's directories. */
+@Tag("slow")
+@Tag("selection")
 final class CertificateFilesTest {
     private final StringBuilder shown = new StringBuilder();
 

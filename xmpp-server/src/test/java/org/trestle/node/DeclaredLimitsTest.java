@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.base.budget.KeyedRateLimiter;
@@ -45,6 +46,8 @@ final class DeclaredLimitsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void everyRateFollowsItsOptionAndRaisesAnAlarmThatNamesIt() throws Exception {
         Capabilities.rates().forEach(rate -> assertEquals(rate.defaultLimit(), rate.limit(), rate.id()));
         load(Capabilities.rates().stream()

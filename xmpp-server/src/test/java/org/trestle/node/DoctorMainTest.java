@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.runtime.pki.CertificateSubject;
@@ -77,6 +78,8 @@ final class DoctorMainTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aNodeThatRunsButDoesNotAnswer() throws IOException {
         try (ServerSocketChannel frozen = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             frozen.bind(UnixDomainSocketAddress.of(data.resolve("admin.sock")));

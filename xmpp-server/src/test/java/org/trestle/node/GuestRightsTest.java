@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Account;
@@ -94,6 +95,8 @@ final class GuestRightsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theRightsInAnOlderBackupEndAgain() throws IOException {
         addGuestOfEarlierRelease();
         run("backup snapshot old");
@@ -107,6 +110,8 @@ final class GuestRightsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void onlyAGuestThatOwnsARunningCallMustJoinAgain() throws IOException {
         addGuestOfEarlierRelease();
         String other = "other@example.com";

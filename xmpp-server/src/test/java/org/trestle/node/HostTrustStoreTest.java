@@ -14,12 +14,15 @@ import java.util.Base64;
 import java.util.List;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.base.crypto.HostTrustStore;
 import org.trestle.cluster.pki.ClusterCa;
 
 /** Each case runs in its own JVM, because the default trust store is global. */
+@Tag("slow")
+@Tag("selection")
 final class HostTrustStoreTest {
     @TempDir
     Path directory;

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.dns.ZoneRecordFormat;
@@ -301,6 +302,8 @@ final class NodeOptionsTest {
 
     /** An option that no code reads would accept any value. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void everyOptionOfTheReferenceIsRead() throws Exception {
         Config reference = ConfigFactory.parseResources(NodeOptions.class.getClassLoader(), "reference.conf");
         List<String> options = new ArrayList<>();

@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A resource that only an optional service needs is no condition for starting. */
+@Tag("slow")
+@Tag("selection")
 final class OptionalResourcesTest extends RunningNodeFixture {
     @Test
     void aNodeServesWithoutThem(@TempDir Path place) throws Exception {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,6 +35,8 @@ final class ProgramNamesTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void onlyAmbiguousWordsNeedTheirOwnProgram() throws IOException {
         Set<String> ambiguous = new TreeSet<>();
         for (ConsoleCommand<?> command : COMMANDS.commands()) {

@@ -19,6 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
@@ -80,6 +81,8 @@ final class ReferencePagesTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void limits(@TempDir Path place) throws Exception {
         Node node = RunningNodeFixture.startNode(place);
         try {
@@ -260,6 +263,8 @@ final class ReferencePagesTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theDescribedMetersAreThoseThatTheCodeRegisters() throws IOException {
         Pattern registration = Pattern.compile(
                 "(?:\\b(?:counter|gauge|count|timer)\\(|(?:Gauge|Counter)\\.builder\\(|_METER =)\\s*\"((?!trestle)[a-z]+\\.[a-z.-]+)\"");

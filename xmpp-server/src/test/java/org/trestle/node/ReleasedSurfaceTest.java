@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.runtime.console.CommandDispatcher;
@@ -82,6 +83,8 @@ final class ReleasedSurfaceTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void resultsKeepReleasedFields() throws IOException {
         List<String> gone = new ArrayList<>();
         for (String line : released("json")) {

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.capability.Capability;
@@ -80,6 +81,8 @@ final class ReusedAccountNameTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void noTableKeepsARightOfADeletedAccount() throws IOException {
         run("xmpp group add Sales");
         run("xmpp group member add Sales samantha alice");

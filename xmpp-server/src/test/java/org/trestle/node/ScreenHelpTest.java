@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -75,6 +76,8 @@ final class ScreenHelpTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void everyTopicIsListedAndHasAValidExample() throws IOException {
         for (HelpTopic topic : TOPICS) {
             String help = topic.words().startsWith("xmpp ") ? "xmpp help" : "trestle help";
@@ -91,6 +94,8 @@ final class ScreenHelpTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void everyCommandHasOneTopicAndShowsAllItsOptions() throws IOException {
         for (ConsoleCommand<?> command : COMMANDS.commands()) {
             if (!command.words().equals("xmpp")) {

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.AdministratorCredential;
@@ -62,6 +63,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aMistakeIsNamedWithItsLineBeforeAnythingChanges() throws IOException {
         operator.save("vault", "$ANSIBLE_VAULT;1.1;AES256\n3631\n");
         String cases = """
@@ -146,6 +149,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void generatedNamesSurviveAnExport() throws IOException {
         List<String> words = List.of(
                 "None", "none", "NONE", "null", "true", "off", "default", "include", "007", "1.10", "1e3", "-",
@@ -222,6 +227,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void anAmbiguousSecretIsRefusedUnlessTheClusterHasIt() throws IOException {
         String file = BRIDGE + "operators.ops { role = admin, password.file = secret }";
         operator.save("secret", "ADMIN_PASSWORD=\n");
@@ -238,6 +245,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void anAmbiguousTokenSecretIsRefusedUnlessTheClusterHasIt() throws IOException {
         String file = "domain = example.com, jitsi.\"meet.example.com\" {}\n"
                 + "jitsi-tokens.\"meet.example.com\" { issuer = app, key.file = key }";
@@ -255,6 +264,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSecondRunWritesNothingAndANewSecretKeepsTheRights() throws IOException {
         String file = BRIDGE + "operators.ops { role = admin, password { env = SECRET } }";
         assertTrue(operator.apply(node, file, ""));
@@ -280,6 +291,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void onlyTheSectionsOfTheFileArePrunedAndOnlyOnRequest() throws IOException {
         operator.apply(
                 node,
@@ -318,6 +331,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void storageServicesSurviveAnExportAndKeepTheirSecretsAndData() throws IOException {
         operator.apply(node, """
                 postgres { url = "postgres://db.example.com/trestle", user = trestle, password { file = secret }, keep-days = 3 }
@@ -339,6 +354,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aRunThatFailedHalfwayContinues() throws IOException {
         String bob = "bob@example.com";
         operator.run(node, "xmpp domain example.com");
@@ -365,6 +382,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theEncodingAndTheLineEndsDoNotMatter() throws IOException {
         String text = BRIDGE + "motd = \"Grüße\"\n";
         operator.apply(node, text, "");
@@ -388,6 +407,8 @@ final class SettingsFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void componentsWithFullAddressesAreCheckedAndSurviveAnExport() throws IOException {
         String domains =
                 "domain = chat.example.org\ndomains.\"example.net\" {}\ncomponents.sms.secret { file = secret }\n";

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -28,6 +29,8 @@ import org.trestle.xmpp.stream.StreamCounters;
 /** Tests how the shared port assigns connections to XMPP or the TURN relay. */
 @EnabledOnOs(OS.LINUX)
 @Timeout(240)
+@Tag("slow")
+@Tag("selection")
 final class SharedPortTest extends SharedPortHarness {
 
     @Test

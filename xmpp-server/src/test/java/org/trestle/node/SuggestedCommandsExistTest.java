@@ -17,6 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.runtime.console.CommandMatcher;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -87,6 +88,8 @@ final class SuggestedCommandsExistTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void inJavaMessages() throws IOException {
         UnaryOperator<String> joinLiterals = source ->
                 source.replaceAll("(?<!\\\\)\"\\s*\\+\\s*\"", "").replaceAll("(?<!\\\\)\"\\s*\\+[^\";]+\\+\\s*\"", "…");

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
@@ -29,6 +30,8 @@ import org.trestle.runtime.console.ConsoleCommand;
  * Puts a distinctive secret in every place that holds one, and checks that the support bundle contains none of them in
  * any encoding.
  */
+@Tag("slow")
+@Tag("selection")
 final class SupportTest {
     @TempDir
     Path data;

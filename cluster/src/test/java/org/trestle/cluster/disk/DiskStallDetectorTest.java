@@ -17,6 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.DiskCondition;
@@ -62,6 +63,8 @@ final class DiskStallDetectorTest {
 
     /** Opening a named pipe blocks in the kernel, as a write to a stalled disk does. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void namesTheDirectoryOfAThreadThatIsBlockedInTheKernel(@TempDir Path directory) throws Exception {
         Path pipe = directory.resolve("pipe");
         assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.NodeDownReason;
@@ -60,6 +61,8 @@ final class BrokenLinkHandlerTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aLinkThatKeepsFailingCausesNoFlapping() {
         for (int cycle = 0; cycle < 10; cycle++) {
             cut();

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Change;
@@ -24,6 +25,8 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.membership.MemberListFile;
 
+@Tag("slow")
+@Tag("selection")
 final class StandAloneTest {
     @TempDir
     Path data;

@@ -12,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.NodeId;
@@ -22,6 +23,8 @@ final class ClusterCaTest {
     private static final NodeId NODE = new NodeId("00000000000000aa");
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void issuesClientAndServerCertificatesThatNameTheNode() throws Exception {
         ClusterCa ca = ClusterCa.create(NOW);
         X509Certificate certificate = ca.issue(NODE, NodeKey.create(NODE).publicKey(), NOW);
@@ -81,6 +84,8 @@ final class ClusterCaTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void refusesRequestsThatAreDamagedOrNotSignedByTheirKey() {
         ClusterCa ca = ClusterCa.create(NOW);
         byte[] request = NodeKey.create(NODE).request();

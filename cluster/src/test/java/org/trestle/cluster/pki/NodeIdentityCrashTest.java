@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,8 @@ import org.trestle.testing.crash.FileRecording;
 import org.trestle.testing.crash.RecordFileOperations;
 
 @ExtendWith(RecordFileOperations.class)
+@Tag("slow")
+@Tag("selection")
 final class NodeIdentityCrashTest {
     private static final NodeId NODE = new NodeId("0123456789abcdef");
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");

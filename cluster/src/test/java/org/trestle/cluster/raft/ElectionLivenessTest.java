@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,8 @@ final class ElectionLivenessTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aJoinContinuesSoonAfterTheLeaderCanReachTheNode(@TempDir Path directory) {
         EngineCluster cluster = new LogCrashScenario(directory).cluster;
         Node leader = cluster.start(1, Start.BOOTSTRAP);

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,8 @@ final class LeaderChangeTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aHandoverSucceedsAlthoughAVoterHasJustHeardTheFormerLeader(@TempDir Path directory) {
         withCluster(directory, () -> {
             for (int number = 4; number <= 5; number++) {

@@ -132,6 +132,8 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void appendingAndRollingOnTheLeader(@TempDir Path directory) throws Exception {
         form(directory, VICTIM, 1, 2);
         scenario.check("create raft-2.log", () -> scenario.commit(scenario.victim(), 3));
@@ -160,6 +162,8 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void truncating(@TempDir Path directory) throws Exception {
         form(directory, VICTIM, 1, 2);
         scenario.commit(scenario.victim(), 1);
@@ -269,6 +273,8 @@ final class LogCrashTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void failingWhileAppendingAndRollingOnTheLeader(@TempDir Path directory) {
         failEachWrite(directory, this::appendingAndRollingOnTheLeader);
     }

@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.log.LogOutputs;
 
+@Tag("slow")
+@Tag("selection")
 final class ProcessHalterTest {
     /** Halts with a log output that never finishes. */
     static final class Halting {

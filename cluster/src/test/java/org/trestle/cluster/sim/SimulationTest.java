@@ -16,6 +16,8 @@ final class SimulationTest {
     private static final long FIRST = Long.getLong("trestle.seed", 1);
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void noAcknowledgedWriteIsLostAndNoJidIsOwnedTwice() {
         run(FIRST, SEEDS);
     }

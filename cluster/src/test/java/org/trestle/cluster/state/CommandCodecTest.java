@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.log.LaterReleaseException;
@@ -107,6 +108,8 @@ final class CommandCodecTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void arbitraryBytesAreAnsweredOrLeftToALaterRelease() {
         Property.forAll(1, 20_000, Gen.bytes(40), CommandCodecTest::survives);
         Property.forAll(1, 20_000, CommandCodecTest::damaged, CommandCodecTest::survives);

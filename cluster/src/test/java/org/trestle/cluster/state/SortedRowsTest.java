@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.Gen;
@@ -49,6 +50,8 @@ final class SortedRowsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void staysShallowWhateverTheOrder() {
         SortedRows rows = SortedRows.EMPTY;
         for (int i = 0; i < 100_000; i++) {

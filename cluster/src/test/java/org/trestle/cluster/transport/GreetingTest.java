@@ -18,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -124,6 +125,8 @@ final class GreetingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"1.1.0\na3c45704", "1.2.0\nccea2428"})
+    @Tag("slow")
+    @Tag("selection")
     void aReleaseBeforeThePreviousOneGetsNothingAndIsRefused(String release) throws Exception {
         try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), release, 1)) {
             assertEquals(
@@ -136,6 +139,8 @@ final class GreetingTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void thePreviousReleaseIsAcceptedUntilTheLevelRises() throws Exception {
         a.requireLevel(Cluster.OLDEST_LEVEL);
         try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), "1.3.0\necafed2a", 2)) {

@@ -12,6 +12,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AccountQuery.Kind;
 import org.trestle.auth.scram.KeyDerivation;
@@ -62,6 +63,8 @@ final class AccountQueryTest {
 
     /** Allocated memory measures the work without depending on the speed of the host. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theCostOfAPageDoesNotGrowWithTheTable() {
         add("user100000@example.com", false);
         fill(1, 1_000);

@@ -18,11 +18,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.sim.LocalTables;
 
+@Tag("slow")
+@Tag("selection")
 final class ExpiringAccountsTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +27,8 @@ final class ImportFileTest {
             List.of("max@conf.example.com", "p@ss"));
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void everyFileVariantGivesTheSameTable() throws Exception {
         Random random = new Random(10);
         for (int run = 0; run < 3000; run++) {

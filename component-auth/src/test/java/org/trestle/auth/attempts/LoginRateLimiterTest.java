@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -128,6 +129,8 @@ final class LoginRateLimiterTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void noMixOfRepetitionsAndOwnLoginsGivesAnAddressMoreGuesses() {
         for (int seed = 0; seed < 20; seed++) {
             Random random = new Random(seed);

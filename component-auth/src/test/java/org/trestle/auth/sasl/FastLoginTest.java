@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +29,8 @@ import org.trestle.auth.keys.ClusterKey;
 import org.trestle.base.crypto.Hmac;
 
 /** Tests the life cycle of FAST tokens (XEP-0484). */
+@Tag("slow")
+@Tag("selection")
 final class FastLoginTest extends MechanismsHarness {
     private static final String ALICE = "alice@trestle.test";
     private static final String EXPR = "HT-SHA-256-EXPR";

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
@@ -16,6 +17,8 @@ import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
 
 /** Logs in to accounts that were created from the SCRAM keys of another server. */
+@Tag("slow")
+@Tag("selection")
 final class ImportedKeysTest extends MechanismsHarness {
     private static final String USER = "user@trestle.test";
 

@@ -12,6 +12,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,8 @@ import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.sim.LocalTables;
 
+@Tag("slow")
+@Tag("selection")
 final class ScramServerTest {
     private static final String RFC_5802_NONCE = "3rfcNHYJY1ZVvWVs7j";
     private static final String RFC_7677_NONCE = "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";

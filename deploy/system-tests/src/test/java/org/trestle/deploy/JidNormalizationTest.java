@@ -6,12 +6,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 
 /** Accounts are looked up by the text of a stream's JID, so both modules must normalize a JID identically. */
+@Tag("slow")
+@Tag("selection")
 final class JidNormalizationTest {
     private static final List<String> PIECES = List.of(
             "alice",

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,6 +96,8 @@ final class LauncherArgumentsTest {
         "JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, Serial",
         "_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel"
     })
+    @Tag("slow")
+    @Tag("selection")
     void aNodeKeepsItsCollectorUnlessTheOperatorSelectsAnother(String variable, String options, String collector)
             throws Exception {
         environment.put("JAVA_HOME", System.getProperty("java.home"));

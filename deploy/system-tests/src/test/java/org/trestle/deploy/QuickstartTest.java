@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,6 +83,8 @@ final class QuickstartTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void exitsImmediatelyWhenInterrupted() throws Exception {
         Process quickstart = start("--base-port", "47122");
         BufferedReader out = quickstart.inputReader(UTF_8);
@@ -115,6 +118,8 @@ final class QuickstartTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void labelsTwoSitesAndAWitnessAndStopsThemAll() throws Exception {
         Process quickstart = start("--base-port", "47142", "--sites", "--detach");
         String output = new String(quickstart.getInputStream().readAllBytes(), UTF_8);
@@ -141,6 +146,8 @@ final class QuickstartTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void showsTheProgressAndKeepsTheDetailsInATranscript() throws Exception {
         program(
                 root.resolve("deploy/target/trestle/bin/xmpp"),

@@ -14,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -118,6 +119,8 @@ final class IcmpTest {
 
     /** At most ten errors per second are forwarded, and the relay keeps working. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aFloodOfErrorsIsNotPassedOn() throws Exception {
         client.permit(closed);
         client.bind(0x4000, TransportAddress.of((InetSocketAddress) open.getLocalSocketAddress()));

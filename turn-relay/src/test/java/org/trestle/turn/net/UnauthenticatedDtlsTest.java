@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -28,6 +29,8 @@ final class UnauthenticatedDtlsTest {
      * response of 28 kB, a long chain sent seven times.
      */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void cookieOfOneAddressCannotAmplifyAgainstAnother() throws Exception {
         TurnTls tls = TurnTls.of(new TestKeys("relay.test").keys());
         Set<SSLContext> contexts = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -70,6 +73,8 @@ final class UnauthenticatedDtlsTest {
 
     /** An attacker can spoof a client's address, but without the keys that must not end the client's session. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void forgedRecordsDoNotEndASession() throws Exception {
         TestKeys keys = new TestKeys("relay.test");
         try (TestRelay relay = new TestRelay(1, NetLimits.DEFAULTS, TurnTls.of(keys.keys()), 48_000)) {

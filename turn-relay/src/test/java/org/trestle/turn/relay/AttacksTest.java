@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.IpNetwork;
 import org.trestle.base.address.TransportAddress;
@@ -222,6 +223,8 @@ final class AttacksTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void coturn4adbd82e_evenPortCyclesLeakNoPort() {
         SimTurnClient client = sim.client();
         for (int i = 0; i < 10_000; i++) {
@@ -388,6 +391,8 @@ final class AttacksTest {
 
     /** Spoofed initial requests leave no leg, port, map entry or buffer behind. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void nonceFlood_nothingIsKeptBeforeAuthentication() {
         byte[] request;
         ByteBuf out = sim.allocator.heapBuffer();

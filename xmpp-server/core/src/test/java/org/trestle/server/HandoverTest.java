@@ -12,6 +12,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +21,8 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Resumable sessions survive the drain and the shutdown of their node. */
+@Tag("slow")
+@Tag("selection")
 final class HandoverTest extends HandoverFixture {
 
     @ParameterizedTest

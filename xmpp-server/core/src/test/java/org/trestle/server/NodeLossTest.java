@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
@@ -176,6 +177,8 @@ final class NodeLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void latePresenceOfAnEndedSessionIsFollowedByUnavailable() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer alice = cluster.node(1).client("alice", "a");

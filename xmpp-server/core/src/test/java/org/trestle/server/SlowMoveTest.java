@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -89,6 +90,8 @@ final class SlowMoveTest extends ReplicatedClusterFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSilentStandbyIsAskedAgain() throws Exception {
         silence(0);
         Runnable answer = silence(1);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,6 +49,8 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theQueueDoesNotOverflowAndLateAcknowledgementsAreValid() throws Exception {
         pauseBob();
         deliverRoomMessages();
@@ -61,6 +64,8 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("slow")
+    @Tag("selection")
     void theSessionResumesWithoutAGap(int node) throws Exception {
         String id = pauseBob();
         deliverRoomMessages();
@@ -73,6 +78,8 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("slow")
+    @Tag("selection")
     void aResumptionFailsIfThePresumedStanzasHaveNotArrived(int node) throws Exception {
         String id = pauseBob();
         deliverRoomMessages();
@@ -97,6 +104,8 @@ final class SlowedSenderTest extends ReplicatedClusterFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("slow")
+    @Tag("selection")
     void nothingIsPresumedWhileAcknowledgementsAreReadAhead(int node) throws Exception {
         String id = pauseBob();
         bob.inputState = InputState.READ_AHEAD;

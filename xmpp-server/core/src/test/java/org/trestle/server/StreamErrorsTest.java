@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
@@ -285,6 +286,8 @@ final class StreamErrorsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void eachErrorIsSentWithoutAffectingOtherStreams() throws Exception {
         Map<Condition, Provocation> provocations = provocations();
         Set<Condition> covered = EnumSet.copyOf(provocations.keySet());

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,6 +37,8 @@ import org.trestle.store.replica.StoreLimits;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Tests what the archives of accounts contain (XEP-0313, XEP-0441), and how they are queried. */
+@Tag("slow")
+@Tag("selection")
 final class AccountArchiveTest extends ArchiveFixture {
     private static final String INFO = RoomFixture.INFO;
 

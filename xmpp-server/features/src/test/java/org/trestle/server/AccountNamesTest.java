@@ -7,11 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 
 /** Nobody obtains the rights of a name through a stale login, leftover rows or in-band registration. */
+@Tag("slow")
+@Tag("selection")
 final class AccountNamesTest extends RealServers {
     private static final String KIM = "kim@trestle.test";
     private static final String BIND = "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>";

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests XEP-0133 with an administrator on one node and users on another. */
+@Tag("slow")
+@Tag("selection")
 final class AdminTest {
     private static final String SERVER = TestCluster.DOMAIN;
     private static final String ADMIN = "http://jabber.org/protocol/admin";

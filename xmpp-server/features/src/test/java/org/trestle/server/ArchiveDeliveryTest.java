@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +33,8 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
+@Tag("slow")
+@Tag("selection")
 final class ArchiveDeliveryTest extends ArchiveFixture {
     private static final String CALL = "xmlns='urn:xmpp:jingle-message:0' id='call'";
     private static final String NO_STORE = "<no-store xmlns='urn:xmpp:hints'/>";

@@ -10,6 +10,7 @@ import static org.trestle.server.PubSubClient.publication;
 
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.pubsub.model.PubSubLimits;
 import org.trestle.feature.pubsub.model.PubSubNamespaces;
@@ -87,6 +88,8 @@ final class BookmarksTest extends PubSubFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void refusesABookmarkBeyondTheLimitInsteadOfEvictingOne() throws Exception {
         alice.set(query(storage(IntStream.range(0, PubSubLimits.MAX_ITEMS_PER_NODE)
                 .mapToObj(i -> "<conference jid='r" + i + "@muc.test'/>")

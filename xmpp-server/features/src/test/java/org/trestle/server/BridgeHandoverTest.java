@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,8 @@ import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** The calls of a bridge outlive its active instance. That instance is on the first node, and Alice and Bob are on the others. */
+@Tag("slow")
+@Tag("selection")
 final class BridgeHandoverTest extends BridgeHandoverFixture {
     private static final Element REQUEST =
             Element.parse("<join xmlns='urn:trestle:calls:0' call='call' passcode='2468'/>");

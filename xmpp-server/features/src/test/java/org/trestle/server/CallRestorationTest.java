@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +30,8 @@ import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** A handover admits nobody, and gives nobody more rights. The users are spread over the nodes, and Ann is on the second. */
+@Tag("slow")
+@Tag("selection")
 final class CallRestorationTest extends BridgeHandoverFixture {
     private static final Jid CALL = Jid.of("call@" + BRIDGE);
 

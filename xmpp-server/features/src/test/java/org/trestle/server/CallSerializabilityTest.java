@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
@@ -108,6 +109,8 @@ final class CallSerializabilityTest extends SerializabilityFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void callsOnABridgeWithRoomForOneMore() throws Exception {
         List<String> ids = List.of("running", "one", "other");
         for (int i = 2; i < CallProtocol.MAX_CALLS_PER_BRIDGE; i++) {

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,8 @@ import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** A call bridge learns who has left, whichever of its connections had received their presence. */
+@Tag("slow")
+@Tag("selection")
 final class ComponentDepartureTest extends PictureFixture {
     private static final Jid CALL = Jid.of("call@cb1.trestle.test/alice");
     private static final Presence JOIN = presence(Presence.Type.AVAILABLE, CALL, "in the call");

@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,8 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 
 /** Stanzas for a call bridge whose connection or node is lost are delivered once and in order. */
+@Tag("slow")
+@Tag("selection")
 final class ComponentLossTest {
     private static final Jid BRIDGE = Jid.of("cb1.trestle.test");
     private static final Duration SECOND = Duration.ofSeconds(1);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -39,6 +40,8 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Each address of a component is an occupant of its own, although all of them use one connection. */
+@Tag("slow")
+@Tag("selection")
 final class ComponentOccupantsTest extends PictureFixture {
     private static final BareJid ROOM = BareJid.of(RoomClients.ROOM);
     private static final String DOMAIN = "cb1.trestle.test";

@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +30,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
 /** The members of a group get each other's final presence, although no node stores who has seen whom. */
+@Tag("slow")
+@Tag("selection")
 final class ContactPresenceTest extends ReplicatedClusterFixture {
     private static final int MEMBERS = 300;
 

@@ -11,6 +11,7 @@ import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,8 @@ import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Tests the order and the uniqueness of unarchived messages while their sender moves or their recipient logs in. */
+@Tag("slow")
+@Tag("selection")
 final class DirectDeliveryRaceTest extends ArchiveFixture {
     private static final String RESOURCE = BOB + "/b";
 

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Presence;
@@ -23,6 +24,8 @@ import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Reproduces the interleavings of moves, failures and deliveries that the delivery simulation has found. */
+@Tag("slow")
+@Tag("selection")
 final class FailoverRaceTest extends ArchiveFixture {
 
     private void sendDirectly(Peer from, String body) {

@@ -2,9 +2,12 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A notification reaches a mock push service on another server, over a federation link. */
+@Tag("slow")
+@Tag("selection")
 final class FederatedPushTest {
     @Test
     void aCallForADeviceWithoutASessionIsPushedToTheRemoteService() throws Exception {

@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.GatewayPrivilege;
@@ -312,6 +313,8 @@ final class GatewayTest extends ArchiveFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void otherServersReachAGatewayOnlyWhileItIsOpenToThem() throws Exception {
         try (FederatedNetwork network = new FederatedNetwork()) {
             FederatedNetwork.Site home = network.site(

@@ -4,6 +4,7 @@ import static org.trestle.server.TestCluster.await;
 
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
@@ -53,6 +54,8 @@ final class GroupSerializabilityTest extends SerializabilityFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theLastPlace() throws Exception {
         group = await(groups(0).add("staff", "", false));
         Tables tables = cluster.node(0).tables;

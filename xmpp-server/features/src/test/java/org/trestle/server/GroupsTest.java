@@ -13,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.time.SystemTimers;
@@ -24,6 +25,8 @@ import org.trestle.feature.roster.CopiedContacts;
 import org.trestle.runtime.console.CommandDefinition;
 
 /** Tests what the members of local and LDAP groups see in their rosters and rooms. */
+@Tag("slow")
+@Tag("selection")
 final class GroupsTest extends LdapFixture {
     private static final String ROOM = "team@conference.trestle.test";
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Row;
@@ -66,6 +67,8 @@ final class InvitationsTest extends RealServers {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aLinkThatIsUsedOnTwoNodesAtOnceCreatesOneAccount() throws Exception {
         Wire admin = session(0, "admin");
         for (int round = 0; round < 3; round++) {

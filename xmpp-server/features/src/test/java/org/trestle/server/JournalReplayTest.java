@@ -9,6 +9,7 @@ import static org.trestle.server.TestCluster.await;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,8 @@ import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** The server finishes the stanzas that it has accepted, and a resumption counts exactly those. */
+@Tag("slow")
+@Tag("selection")
 final class JournalReplayTest extends ArchiveFixture {
     private static final Jid BRIDGE = Jid.of("cb1." + TestCluster.DOMAIN);
 

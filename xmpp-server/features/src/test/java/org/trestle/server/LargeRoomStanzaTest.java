@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.RoomClients.ROOM;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 
 /** The rate limit for large stanzas to rooms. */
+@Tag("slow")
+@Tag("selection")
 final class LargeRoomStanzaTest extends RoomFixture {
     /** Costs 100 kB, so the burst of 2 MiB covers 20 messages. */
     private static final String TEXT = "x".repeat(108_192 - "<body></body>".length());

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,8 @@ final class LdapAccountNamesTest extends LdapFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
+    @Tag("selection")
     void anEntryWithSeveralAddressesIsOneAccount(boolean synchronizedFirst) throws Exception {
         addPerson("u1", "sales", "ines", "ia");
         addPerson("u2", "jon", "sales");

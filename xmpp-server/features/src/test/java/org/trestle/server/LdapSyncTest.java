@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +23,8 @@ final class LdapSyncTest extends LdapFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"pwdAccountLockedTime=000001010000Z", "nsAccountLock=TRUE", "uid=renamed"})
+    @Tag("slow")
+    @Tag("selection")
     void theLeaderEndsTheSessionsAndTokensOfADisabledUser(String change) throws Exception {
         String attribute = change.substring(0, change.indexOf('='));
         ldap.addUser("alice");
@@ -213,6 +216,8 @@ final class LdapSyncTest extends LdapFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void readsAllPagesAndAdoptsImportedAccountsWithoutPasswords() throws Exception {
         accounts()
                 .transfer()

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.session.ClientSession;
 
 /** A session learns what has happened to its contacts while it had no node. */
+@Tag("slow")
+@Tag("selection")
 final class MissedContactChangesTest extends PictureFixture {
     private String id;
 

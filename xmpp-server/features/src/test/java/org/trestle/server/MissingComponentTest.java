@@ -8,10 +8,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.feature.connector.MissingComponentAlarms;
 
+@Tag("slow")
+@Tag("selection")
 final class MissingComponentTest {
     private final TestCluster cluster = new TestCluster(2).withReplication();
     private final TestCluster.Node node = cluster.node(0);

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.protocol.jid.Jid;
@@ -17,6 +18,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
 /** Tests the delivery and confirmation of offline messages (XEP-0160). */
+@Tag("slow")
+@Tag("selection")
 final class OfflineDeliveryTest extends OfflineFixture {
     /** A correction must not arrive before the message that it corrects. */
     @Test

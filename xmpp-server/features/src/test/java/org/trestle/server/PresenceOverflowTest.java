@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -18,6 +19,8 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
 /** Exceeding what a node remembers of presence and rosters causes a resynchronization or an error. */
 final class PresenceOverflowTest extends PictureFixture {
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSessionThatHasMissedTooManyRosterChangesMustLogInAgain() throws Exception {
         String id = enabled(alice);
         requestRoster(alice);
@@ -69,6 +72,8 @@ final class PresenceOverflowTest extends PictureFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aBridgeThatReconnectsAfterTooManyDeparturesGetsAnError() throws Exception {
         Peer bridge = cluster.node(0).component("cb1");
         Peer sender = cluster.node(0).component("cb2");

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.trestle.auth.accounts.AnonymousUsernames;
@@ -28,6 +29,8 @@ import org.trestle.runtime.console.ConsoleCommand;
 
 /** An operator's commands against spam and for rooms, as the users of two nodes and of another server perceive them. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
+@Tag("selection")
 final class PublicServiceTest {
     private static final String DOMAIN = TestCluster.DOMAIN;
     private static final String ROOMS = "@conference." + DOMAIN;

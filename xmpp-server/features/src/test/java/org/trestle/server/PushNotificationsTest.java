@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.jid.Jid;
@@ -16,6 +17,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** When a push service is notified (XEP-0357), and of what. */
+@Tag("slow")
+@Tag("selection")
 final class PushNotificationsTest extends PushFixture {
     private static final String PROPOSAL = "<propose xmlns='urn:xmpp:jingle-message:0' id='call'/>";
 

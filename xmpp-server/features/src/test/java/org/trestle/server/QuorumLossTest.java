@@ -17,6 +17,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +33,8 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Order, duplicates and resumption when the quorum is lost, when two nodes fail, and when a commit arrives late. */
+@Tag("slow")
+@Tag("selection")
 final class QuorumLossTest extends ReplicatedClusterFixture {
     private static final String ALICE = "alice@trestle.test";
 

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.KeyDerivation;
@@ -116,6 +117,8 @@ final class RegisterTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void registrationsAreRateLimitedPerAddress() throws Exception {
         await(cluster.node(1)
                 .tables

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -17,6 +18,8 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.route.bus.FrameType;
 
 /** After a failover, each stanza arrives once on every path, whether the server replays it or the client resends it. */
+@Tag("slow")
+@Tag("selection")
 final class ResendingHabitsTest extends ArchiveFixture {
     private static final String DELAY = "<delay xmlns='urn:xmpp:delay' stamp='2020-01-01T00:00:00Z'/>";
 

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
@@ -24,6 +25,8 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Tests stanzas that arrive late or twice, because their sender resends them or their recipient logs in again. */
+@Tag("slow")
+@Tag("selection")
 final class ResentStanzaTest extends ArchiveFixture {
     private static final String RESOURCE = BOB + "/b";
     private static final String ROOM = "room@conference.trestle.test";

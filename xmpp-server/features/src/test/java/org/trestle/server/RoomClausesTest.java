@@ -11,6 +11,7 @@ import static org.trestle.server.RoomClients.in;
 import static org.trestle.server.RoomClients.item;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -21,6 +22,8 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 
 /** Tests the less common clauses of XEP-0045. */
+@Tag("slow")
+@Tag("selection")
 final class RoomClausesTest extends RoomFixture {
 
     @Test

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.cluster.api.Change;
@@ -63,6 +64,8 @@ final class RoomCleanupTest extends RoomBudgetFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void rowsThatAnEarlierReleaseLeakedAreRemovedInBatches() throws Exception {
         write("room-events", 1_000, i -> room(i + LONG.substring(5)) + "/-", RoomRows.noEvents());
         write("of-room.names", 1_000, i -> room(LONG) + "/" + i + LONG, new byte[] {'n'});

@@ -15,6 +15,7 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -54,6 +55,8 @@ final class RoomSerializabilityTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void whileTheOwnerIsAlone() throws Exception {
         assertSerializable(
                 List.of(),
@@ -70,6 +73,8 @@ final class RoomSerializabilityTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void whileAnotherUserIsPresent() throws Exception {
         assertSerializable(
                 List.of(join(bob, "bob")),

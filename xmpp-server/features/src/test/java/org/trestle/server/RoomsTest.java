@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.muc.store.RoomRows;
 import org.trestle.protocol.jid.BareJid;
@@ -34,6 +35,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
 /** Tests XEP-0045 on three nodes. */
+@Tag("slow")
+@Tag("selection")
 final class RoomsTest {
     private TestCluster cluster;
     private Peer alice;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.roster.RosterImport;
 import org.trestle.protocol.jid.BareJid;
@@ -182,6 +183,8 @@ final class RosterTest extends RosterHarness {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aFullRosterAcceptsNoMoreItems() throws Exception {
         Peer alice = interested(0, "alice", "a");
         for (int i = 0; i < 1_000; i++) {

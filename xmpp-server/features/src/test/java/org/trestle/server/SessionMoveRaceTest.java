@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,8 @@ import org.trestle.xmpp.sm.ResumableStream;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Reproduces what the delivery simulation has found in the move of a session to another node. */
+@Tag("slow")
+@Tag("selection")
 final class SessionMoveRaceTest extends ArchiveFixture {
     private Peer newConnection() {
         return new Peer(cluster.loop(), (BareJid) bob.jid.bare());

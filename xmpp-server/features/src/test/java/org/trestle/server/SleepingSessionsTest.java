@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.RoomClients.ROOM;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.Jid;
@@ -97,6 +98,8 @@ final class SleepingSessionsTest extends PushFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void presenceAndChatStatesDoNotFillTheQueueOrItsReplica() throws Exception {
         String id = sleep();
         bob.chat(alice.jid, "first");

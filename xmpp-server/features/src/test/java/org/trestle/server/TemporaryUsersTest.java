@@ -10,6 +10,7 @@ import static org.trestle.server.RoomFixture.assertRefused;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.cluster.api.Change;
@@ -60,6 +61,8 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theyLeaveHalfOfTheirTenthOfTheOfflineStoreToOtherSenders() throws Exception {
         Peer visitor = anonymous();
         for (int i = 0; i < 12; i++) {

@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -314,6 +315,8 @@ final class ImportFormatsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aParserCannotReadOrBuildMoreThanTheLimitOfARecord() {
         String root = "<server-data xmlns='urn:xmpp:pie:0'>";
         // The tokens never end, so only a limit inside the parser's input produces this error.
@@ -388,6 +391,8 @@ final class ImportFormatsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void randomDamageCausesNothingButAnErrorWithAPosition() throws Exception {
         int detected = 0;
         for (int seed = 0; seed < 1500; seed++) {

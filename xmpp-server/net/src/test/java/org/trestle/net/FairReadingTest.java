@@ -28,6 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -183,6 +184,8 @@ final class FairReadingTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void pipelinedRequestsLetAnotherConnectionIn() throws Exception {
         int pipelined = 200;
         AtomicInteger served = new AtomicInteger();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.xmpp.stream.StreamError;
@@ -80,6 +81,8 @@ final class WebSocketTest extends WebServers {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void unauthenticatedFramesHaveASmallSizeLimit() throws Exception {
         try (WebWire words = new WebWire(port(0));
                 WebWire none = new WebWire(port(0))) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.security.KeyPair;
 import java.time.Instant;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,6 +32,8 @@ final class TlsHandshakeSelfTestTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"RSA", "Ed25519", "RSASSA-PSS"})
+    @Tag("slow")
+    @Tag("selection")
     void acceptsEverySupportedKeyType(String kind) throws Exception {
         Issued issued = TestCa.root("Root").issue(wish().with(TestCa.key(kind)));
         assertNull(TlsHandshakeSelfTest.failure(identity(issued), ServerTls.Provider.AUTO));

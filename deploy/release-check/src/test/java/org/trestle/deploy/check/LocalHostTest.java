@@ -16,6 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,8 @@ final class LocalHostTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aJvmIsReusedUntilATestFails() throws Exception {
         assertEquals(Set.of("slow"), catalog.get(0).tags());
         assertEquals(PASSED, run(tests("printsItsProcess")));
@@ -69,6 +72,8 @@ final class LocalHostTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aJvmThatExitsWithoutAnErrorHasNotPassed() throws Exception {
         assertEquals(
                 List.of("the JVM exited with 0 before its tests had finished"),
@@ -76,6 +81,8 @@ final class LocalHostTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void stoppingLetsATestEndItsProcesses() throws Exception {
         Host.Execution execution = host.start(tests("waitsForever"), 0, log);
         await(() -> execution.poll().isFinished() || Files.readString(log).matches("(?s).*child \\d+\n.*"));

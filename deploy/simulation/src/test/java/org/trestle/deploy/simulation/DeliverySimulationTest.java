@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.deploy.simulation.cluster.Engine;
 import org.trestle.deploy.simulation.cluster.Layout;
@@ -40,11 +41,15 @@ class DeliverySimulationTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void fixedSeedsKeepTheGuarantee() {
         assertPasses(simulator, 1, FIXED_SEEDS);
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSeedReplaysExactlyWhateverRanBefore() throws ReflectiveOperationException {
         assertEquals(Engine.PRODUCTION, Engine.of(REPLAYED_SEEDS, Layout.unlabeled(3)));
         assertReplays(simulator, REPLAYED_SEEDS);

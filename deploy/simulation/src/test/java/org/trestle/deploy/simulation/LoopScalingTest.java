@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -21,6 +22,8 @@ import org.trestle.deploy.simulation.workload.SteadyWorkload;
  * Counts the hand-offs between threads and the frames between nodes for each kind of stanza, with 2 and with 16 event loops.
  * Every loop has a session, so the counts rise if a barrier visits idle loops, or if the active sessions are spread out.
  */
+@Tag("slow")
+@Tag("selection")
 class LoopScalingTest {
     private static final double MAX_RATIO = 1.25;
     private static final int STANZAS = 200;

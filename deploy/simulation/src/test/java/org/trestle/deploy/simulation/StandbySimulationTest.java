@@ -28,6 +28,8 @@ class StandbySimulationTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSampleOfTheProgramsServesAgainInTime() {
         assertPass(IntStream.range(0, ALL.size()).filter(index -> index % SAMPLE_STEP == 0));
     }
@@ -50,6 +52,8 @@ class StandbySimulationTest {
 
     @ParameterizedTest
     @CsvSource({"STANDBY_NOT_CHECKED, SWITCH_TO_HUNG_STANDBY", "UNREAD_MESSAGES_NOT_RETURNED, HANG"})
+    @Tag("slow")
+    @Tag("selection")
     void aPlantedBugIsFound(Defect defect, StandbyScenario.Fault fault) {
         int index = ALL.indexOf(new Combination(ALL.get(0).habits(), fault));
         assertTrue(simulator.run(index, defect.name(), null).problems().stream().anyMatch(defect::causes));

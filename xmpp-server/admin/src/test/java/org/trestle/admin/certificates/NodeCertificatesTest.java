@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -93,6 +94,8 @@ final class NodeCertificatesTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void internalDomainKeepsTheSelfSignedCertificateAndAPodNameRaisesNoAlarm() throws Exception {
         TestCa ca = TestCa.root("Root").intermediate("Issuer");
         TestCa.Issued leaf = ca.issue(new TestCa.CertificateSpec("CN=issued", "example.com"));

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.call.AdmissionTicket.Kind;
@@ -175,6 +176,8 @@ final class CallStanzaHandlerTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theChatOfOneCallCannotFillTheQueueThatAllCallsShare() {
         for (int guest = 0; guest < 60; guest++) {
             call.join("guest" + guest);

@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.bridge.link.StreamFailure;
@@ -36,6 +37,8 @@ import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 
 /** Runs a connector between real sockets. The test plays the program and the node. */
+@Tag("slow")
+@Tag("selection")
 final class ConnectorServiceTest {
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final String HEADER =

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -25,6 +26,8 @@ import org.trestle.runtime.pki.MemberCertificateSelector;
 import org.trestle.runtime.pki.TestCa;
 
 /** Runs real TLS handshakes between a program's policy and a node's choice of certificates. */
+@Tag("slow")
+@Tag("selection")
 final class NodeTrustPolicyTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
     private static final NodeAddress A = new NodeAddress("a", 1);

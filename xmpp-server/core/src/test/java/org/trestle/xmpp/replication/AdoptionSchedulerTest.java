@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +30,8 @@ final class AdoptionSchedulerTest {
         "the storm does not end,   100, 25, false, 20",
         "the session is a service, 100, 25, true,  10"
     })
+    @Tag("slow")
+    @Tag("selection")
     void onlyAStormPostponesAnAdoption(String condition, int perSecond, int seconds, boolean isUrgent, long expected) {
         scheduleAbsentClient(isUrgent);
         for (int i = 0; i < perSecond * seconds; i++) {

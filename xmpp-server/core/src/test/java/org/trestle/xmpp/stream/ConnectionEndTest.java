@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -64,6 +65,8 @@ final class ConnectionEndTest {
         "true, false, RESET",
         "true, true, CLOSE_NOTIFY"
     })
+    @Tag("slow")
+    @Tag("selection")
     void theEndWaitsBehindTheInput(boolean isComponent, boolean withTls, Ending ending) throws Exception {
         Wire peer = connect(isComponent);
         Socket tcp = peer.socket();
@@ -109,6 +112,8 @@ final class ConnectionEndTest {
 
     @ParameterizedTest
     @CsvSource({"false, FIN", "false, RESET", "true, FIN", "true, RESET"})
+    @Tag("slow")
+    @Tag("selection")
     void inputBeyondTheBudgetStaysInTheSocket(boolean withTls, Ending ending) throws Exception {
         limitInput(40 * 1024);
         Wire peer = connect(false);

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -43,6 +44,8 @@ import org.trestle.xmpp.stream.c2s.BindResult;
  * A meeting outlives its focus. The focus is on the first node, its standby on the second, and the participants on the third.
  * Alice is the moderator.
  */
+@Tag("slow")
+@Tag("selection")
 final class FocusFailoverTest {
     private static final JitsiInstallation JITSI = JitsiInstallation.of(Conference.DOMAIN, false);
     private static final BareJid ROOM = Conference.room("standup");

@@ -15,6 +15,7 @@ import org.jose4j.jwt.JwtClaims;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -122,6 +123,8 @@ final class JitsiPermissionsTest {
     /** The session is on node 1. A token for another meeting must not lift the restrictions of this one. */
     @ParameterizedTest
     @CsvSource({"1, standup, true", "2, standup, true", "2, other, false"})
+    @Tag("slow")
+    @Tag("selection")
     void aRefreshedTokenForTheMeetingAppliesAtOnce(int node, String room, boolean applies) throws Exception {
         TestCluster.await(meet.cluster
                 .node(0)

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -141,6 +142,8 @@ final class JitsiPollsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void votesKeepTheirOrderAndAreChargedByTheSizeOfTheBallot() throws Exception {
         for (int poll = 0; poll < 7; poll++) {
             String id = poll + "x".repeat(3800);

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +142,8 @@ final class S3ClientTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void refusedKeysAreNotRetriedAndNoOtherSourceIsConsulted() throws IOException {
         statuses.add(403);
         BlobStore store = new S3BlobStore(location, null);
@@ -157,6 +160,8 @@ final class S3ClientTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aRenewedCredentialsFileIsReadAgain() throws IOException {
         BlobStore store = new S3BlobStore(location.withSource(S3CredentialSource.FILE), null);
         put(store);

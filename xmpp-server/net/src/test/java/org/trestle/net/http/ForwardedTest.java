@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.base.budget.AccessRule;
@@ -197,6 +198,8 @@ final class ForwardedTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void idleConnectionOfProxyCountsAgainstNoClient() throws Exception {
         for (int request = 0; request < HttpLimits.DEFAULT.unauthenticatedPerAddress() + 5; request++) {
             Socket socket = unfinishedRequest("203.0.113.7");

@@ -32,6 +32,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -184,6 +185,8 @@ final class HttpBuffersTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void answersEveryPipelinedRequestOfClientThatReads() throws Exception {
         Socket socket = send(get("/", "").repeat(2000));
         for (int i = 0; i < 2000; i++) {

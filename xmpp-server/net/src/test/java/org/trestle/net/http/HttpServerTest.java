@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.base.budget.AccessRule;
@@ -36,6 +37,8 @@ import org.trestle.net.port.SharedPort;
 
 /** Sends raw requests to a real port. */
 @Timeout(60)
+@Tag("slow")
+@Tag("selection")
 final class HttpServerTest {
     private static final int CONTENT = 1000;
 

@@ -39,6 +39,7 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.outbound.OutboundHttpClient.Request;
@@ -88,6 +89,8 @@ final class OutboundHttpClientTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void limitsSizeAndTimeAndFollowsNoRedirect() throws Exception {
         String server = "http://127.0.0.1:" + serve(HttpServer.create(ANY_PORT, 0));
         OutboundHttpClient client = new OutboundHttpClient(OutboundHttpDefaults::trust, TIMEOUT, 1024);
@@ -118,6 +121,8 @@ final class OutboundHttpClientTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void httpsIsTunnelledAndVerifiedAgainstPrivateRoots() throws Exception {
         HttpsServer server = HttpsServer.create(ANY_PORT, 0);
         String root = useNewCertificate(server, "id.test");

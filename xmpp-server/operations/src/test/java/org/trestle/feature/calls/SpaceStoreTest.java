@@ -17,6 +17,7 @@ import static org.trestle.feature.calls.space.MeetingSpaceField.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.feature.calls.space.GuestPolicy;
@@ -76,6 +77,8 @@ final class SpaceStoreTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aBackupHasSpacesAndThePolicyButNoCalls() throws Exception {
         MeetingSpace space = cluster.add(Map.of(CALL_ID, "1000", PASSCODE, "2468"));
         await(cluster.policy.change(Map.of(GuestPolicy.URL, "https://join.example.com")));

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.Matcher;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.server.Conference;
 import org.trestle.server.WebServers;
@@ -160,6 +161,8 @@ final class JitsiCallTest extends WebServers {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aCallOfThree() throws Exception {
         String health = "<healthcheck xmlns='http://jitsi.org/protocol/healthcheck'/>";
         focus.send("<iq type='get' id='h1' to='" + BREWERY + "/jvb-2'>" + health + "</iq>");

@@ -8,6 +8,7 @@ import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import org.jose4j.jwt.JwtClaims;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
@@ -74,6 +75,8 @@ final class JitsiTokensTest extends WebServers {
 
     /** The client shows the text, but finds it only if the reply has exactly this form. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void loginFailureExplainsTheInvalidToken() throws Exception {
         String late = Tokens.of(Tokens.claims("standup", -300), SECRET);
         try (WebWire none = opened("room=standup");

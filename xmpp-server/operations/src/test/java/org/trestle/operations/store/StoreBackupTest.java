@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Change;
@@ -110,6 +111,8 @@ final class StoreBackupTest extends StoreFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aRepeatedRestoreAddsOnlyWhatIsMissing() throws Exception {
         chat("1", "2", "3");
         await(store(0).write().put(ALICE.owner(), "name", bytes("old")).commit());

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.feature.upload.InMemoryMembers;
@@ -140,6 +141,8 @@ final class TlsTicketKeyExchangeTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void ticketsStayOnTheirNodeIfClientsMayUseCertificates() throws Exception {
         List<X509Certificate> authorities = List.of(keys.own().certificate());
         SslContext first = startNode(SAME, authorities);

@@ -11,6 +11,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.SniKeyManager;
@@ -29,6 +30,8 @@ final class XmppSettingsFactoryTest {
     Path data;
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void clientsNeedTlsUnlessTheConfigurationExemptsTheirAddress() throws Exception {
         assertTrue(tlsRequired("", "127.0.0.1"));
         assertFalse(tlsRequired("trestle.clients.plain-on-loopback = true", "127.0.0.1"));

@@ -4,11 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import rocks.xmpp.precis.PrecisProfile;
 import rocks.xmpp.precis.PrecisProfiles;
 
 /** Checks that the ASCII fast path gives the same results as PRECIS. */
+@Tag("slow")
+@Tag("selection")
 final class JidAgainstPrecisTest {
 
     @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +51,8 @@ final class JidTest {
                 + " \ud83e\udee0",
         "a@xn--strae-oqa.example, a@xn--strae-oqa.example",
     })
+    @Tag("slow")
+    @Tag("selection")
     void hasOneCanonicalText(String text, String canonical) {
         assertEquals(canonical, Jid.of(text).toString());
         assertEquals(Jid.of(canonical), Jid.of(text));

@@ -15,12 +15,15 @@ import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Compares the tokenizer with the JDK's parser on random valid and corrupted documents. They must agree on
  * well-formedness and content.
  */
+@Tag("slow")
+@Tag("selection")
 final class TokenizerAgainstStaxTest {
     private static final int DOCUMENTS = 20_000;
     private static final XmlLimits LIMITS = new XmlLimits(64 * 1024, 100, 64, 256, 128, 1024);

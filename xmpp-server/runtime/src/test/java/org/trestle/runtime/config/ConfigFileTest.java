@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,8 @@ final class ConfigFileTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void encodingsAndLineEndsMakeNoDifference() throws Exception {
         Path included = Files.createDirectory(directory.resolve("more")).resolve("site.conf");
         for (String encoding : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
@@ -126,6 +129,8 @@ final class ConfigFileTest {
             data = \"""a~b~c\"""~lisen = 1     | 6: there is no option trestle.lisen
             }~}                                | 4: the } closes no section
             """)
+    @Tag("slow")
+    @Tag("selection")
     void namesTheMistakeAndItsLine(String text, String expected) {
         for (String end : List.of("\n", "\r\n", "\r")) {
             String message =

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.runtime.shell.ConsoleException;
@@ -119,6 +120,8 @@ final class GeneratedSecretsTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
+    @Tag("selection")
     void aGeneratedPasswordIsReadExactly(Generator generator) throws ConsoleException {
         List<String> refused = new ArrayList<>();
         for (int i = 0; i < PASSWORDS; i++) {

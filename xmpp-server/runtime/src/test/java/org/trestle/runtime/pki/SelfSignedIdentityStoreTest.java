@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerIdentity;
@@ -80,6 +81,8 @@ final class SelfSignedIdentityStoreTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theSuccessorIsKnownBeforeItIsUsed() throws Exception {
         SelfSignedIdentityStore store = new SelfSignedIdentityStore(data, new SecureRandom());
         X509Certificate first = onDay(store, 0, 0).certificate();

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
@@ -17,6 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /** Ends a process whose queued log is much larger than its pipe. */
 @Timeout(120)
+@Tag("slow")
+@Tag("selection")
 final class ServiceExitTest {
     private static final int LINES = 500;
 

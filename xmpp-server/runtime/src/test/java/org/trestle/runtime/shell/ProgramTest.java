@@ -10,9 +10,12 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The console programs start with only this module's jar on the class path, which keeps commands fast. */
+@Tag("slow")
+@Tag("selection")
 final class ProgramTest {
     @Test
     void aProgramNeedsOneJar() {

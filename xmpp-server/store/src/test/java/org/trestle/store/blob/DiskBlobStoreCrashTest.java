@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +51,8 @@ final class DiskBlobStoreCrashTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void everyVisibleBlobIsDurableAfterAFailedWriteOrFlush(@TempDir Path data, @TempDir Path crashed) {
         DiskFault.forEach(fault -> {
             DurableFiles.deleteTree(data);

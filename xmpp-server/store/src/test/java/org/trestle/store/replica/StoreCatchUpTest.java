@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -197,6 +198,8 @@ final class StoreCatchUpTest extends StoreFixture {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    @Tag("slow")
+    @Tag("selection")
     void randomOperationsAndAbsencesEndInEqualCopies(long seed) throws Exception {
         start(2);
         Random random = new Random(seed);

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.store.ArchiveEntry;
@@ -64,6 +65,8 @@ final class StoreLimitsTest extends StoreFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void retentionDeletesOldRecordsOnAllNodes() throws Exception {
         start(2);
         StoreWrite many = store(0).write();
@@ -209,6 +212,8 @@ final class StoreLimitsTest extends StoreFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void deletedContentLeavesTheFilesAndTheirSpaceIsReturned() throws Exception {
         start(1);
         chat("retracted text");

@@ -9,6 +9,7 @@ import static org.trestle.store.StoreConformance.refusal;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.ResourceBudget;
@@ -53,6 +54,8 @@ final class StorePrincipalsTest extends StoreFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theEndOfTheStoreIsReservedForAccounts() throws Exception {
         start(1);
         for (int i = 0; i < 16; i++) {

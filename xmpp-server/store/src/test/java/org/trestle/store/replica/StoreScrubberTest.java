@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
@@ -23,6 +24,8 @@ final class StoreScrubberTest extends StoreFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aFailedScrubOfACompleteReplicaRaisesAnAlarmUntilOneSucceeds() throws Exception {
         Gauge failing = cluster.node(0)
                 .registry
@@ -52,6 +55,8 @@ final class StoreScrubberTest extends StoreFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aScrubThatATakeoverInterruptsStartsAgainWithoutAnAlarm() throws Exception {
         StoreCluster.Member member = cluster.node(0);
         CompletableFuture<byte[]> digest = new CompletableFuture<>();

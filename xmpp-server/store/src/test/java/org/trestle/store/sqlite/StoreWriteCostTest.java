@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.store.ArchiveEntry;
@@ -15,6 +16,8 @@ import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 
 /** Fails when SQLite writes more bytes for an archived room message than it should. */
+@Tag("slow")
+@Tag("selection")
 final class StoreWriteCostTest {
     private static final int ROOMS = 200;
     private static final int OCCUPANTS = 5;

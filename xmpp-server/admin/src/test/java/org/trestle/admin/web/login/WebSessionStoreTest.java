@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.sim.LocalTables;
 
@@ -48,6 +49,8 @@ final class WebSessionStoreTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void limitsNumberOfSessions() throws Exception {
         String other = begin("other@example.com");
         String first = begin(ADMIN);

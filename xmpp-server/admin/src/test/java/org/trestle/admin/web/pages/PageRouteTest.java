@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,8 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.Repository;
 
 /** Tests how the page files are served, and checks rules for their content. */
+@Tag("slow")
+@Tag("selection")
 final class PageRouteTest {
     private static final Path FILES = Repository.file("xmpp-server/admin/src/main/resources/web");
     /** The size limit of a page in bytes, including everything that it may load. */

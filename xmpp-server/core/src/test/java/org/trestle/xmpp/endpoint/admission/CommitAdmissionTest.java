@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -120,6 +121,8 @@ final class CommitAdmissionTest {
     @ParameterizedTest
     @CsvSource({"1, USER, 5", "500, USER, 5", "500, USER, 100", "30, USER, 250", "6, SHARED, 30", "6, CALL_CONTROL, 30"
     })
+    @Tag("slow")
+    @Tag("selection")
     void threeTimesTheCapacityDelaysOnlyItsSenders(int count, Weight weight, int unqueuedMillis) {
         commitMillis = unqueuedMillis;
         Sender quiet = new Sender(0, Weight.USER, 1);

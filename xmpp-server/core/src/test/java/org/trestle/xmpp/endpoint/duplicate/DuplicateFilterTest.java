@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.transport.TransportLimits;
 
@@ -117,6 +118,8 @@ final class DuplicateFilterTest {
 
     /** A snapshot is one frame, and also carries the session's queue. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aFullFilterTakesLessThanHalfOfAFrame() {
         DuplicateFilter filter = new DuplicateFilter();
         for (int sender = 0; sender < EvictedSenders.MAX_SENDERS; sender++) {
@@ -172,6 +175,8 @@ final class DuplicateFilterTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void unknownSendersAreInDoubtWhileADiscardedOneMayResend() {
         DuplicateFilter filter = filterAfterManySenders(0);
 
@@ -182,6 +187,8 @@ final class DuplicateFilterTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void sendersThatComeAndGoOverHoursCauseNoDoubt() {
         DuplicateFilter filter = filterAfterManySenders(TimeUnit.MILLISECONDS.toNanos(100));
 

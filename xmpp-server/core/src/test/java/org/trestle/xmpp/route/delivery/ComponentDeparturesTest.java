@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
@@ -29,6 +30,8 @@ final class ComponentDeparturesTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void anOverflowIsReportedAndTheRestExpiresAfterTheComponentIsBack() {
         for (int i = 0; i < 50_000; i++) {
             add("u" + i, BRIDGE);

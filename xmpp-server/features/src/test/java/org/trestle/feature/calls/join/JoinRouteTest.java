@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
 import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
@@ -49,6 +50,8 @@ import org.trestle.server.ManualTimers;
 
 /** Uses two nodes with one call bridge each. The guest connects to the first node, and the call is on the second. */
 @Timeout(60)
+@Tag("slow")
+@Tag("selection")
 final class JoinRouteTest {
     private static final NodeId FIRST = new NodeId("0000000000000001");
     private static final NodeId SECOND = new NodeId("0000000000000002");

@@ -11,8 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
+@Tag("selection")
 final class TcpConnectProbeTest {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 

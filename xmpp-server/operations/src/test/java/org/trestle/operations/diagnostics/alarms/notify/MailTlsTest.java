@@ -22,6 +22,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,8 @@ final class MailTlsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"TLS", "STARTTLS"})
+    @Tag("slow")
+    @Tag("selection")
     void theServerCertificateIsVerified(Security security) throws Exception {
         try (MailServer server = server(security, new TestCa.CertificateSpec("CN=mail", "localhost"))) {
             assertEquals("250 queued as 4F1", send(server, security, bundle));
@@ -115,6 +118,8 @@ final class MailTlsTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void webhookVerifiesTheCertificateToo() throws Exception {
         assertEquals("status 204", postToWebhook("localhost", bundle));
         String untrusted = assertThrows(IOException.class, () -> postToWebhook("localhost", null))

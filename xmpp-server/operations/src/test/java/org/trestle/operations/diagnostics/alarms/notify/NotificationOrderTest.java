@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -177,6 +178,8 @@ final class NotificationOrderTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
+    @Tag("selection")
     void theLastNotificationIsTrueAfterRefusalsRestartsAndPartitions(int seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         for (int step = 0; step < 30; step++) {
