@@ -101,6 +101,8 @@
     <!-- The JUnit tag expression of the tests that run, and the tiers that it omits. The profiles of the other tiers replace both. -->
     <test.tags>!(slow | system | browser | release | kubernetes)</test.tags>
     <test.omittedTiers>slow system browser release extended kubernetes</test.omittedTiers>
+    <!-- The same for the integration tests of deploy/system-tests. -->
+    <it.tags>${test.tags}</it.tags>
     <!-- With -Donly=MODULE, the modules below that one are compiled, but not tested. -->
     <unit.skip>${skipTests}</unit.skip>
     <it.excludedGroups>extended</it.excludedGroups>
@@ -949,6 +951,15 @@
       <properties>
         <test.tags>selection</test.tags>
         <test.omittedTiers>default slow system browser release extended kubernetes</test.omittedTiers>
+      </properties>
+    </profile>
+    <!-- The default tier, and the selection without its integration tests. One pass of ".ci/run" then starts each module's JVMs once. -->
+    <profile>
+      <id>selected-unit-tests</id>
+      <properties>
+        <test.tags>selection | !(slow | system | browser | release | kubernetes)</test.tags>
+        <it.tags>!(slow | system | browser | release | kubernetes)</it.tags>
+        <test.omittedTiers/>
       </properties>
     </profile>
     <!-- A test that -Dtest names runs whatever its tier is, unless it is extended. -->

@@ -236,7 +236,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>(browser | alone) &amp; (${test.tags})</groups>
+              <groups>(browser | alone) &amp; (${it.tags})</groups>
               <excludedGroups>${it.excludedGroups}</excludedGroups>
               <!-- Several browsers starve each other on two cores, and take longer than one after another. -->
               <forkCount>1</forkCount>
@@ -249,7 +249,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>${test.tags}</groups>
+              <groups>${it.tags}</groups>
               <excludedGroups>browser,alone,${it.excludedGroups}</excludedGroups>
               <!-- SharedClusterIT runs these classes on one cluster. -Dit.test still selects each of them. -->
               <excludes>
