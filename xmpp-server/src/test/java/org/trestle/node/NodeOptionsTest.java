@@ -277,6 +277,7 @@ final class NodeOptionsTest {
         refuses("trestle.turn.realm = conference.example.com", "expected 1 to 12 printable octets");
         refuses("trestle.turn.realm = \"ñññññññ\"", "expected 1 to 12 printable octets");
         refuses("trestle.turn.realm = \"a\\u001bb\"", "expected 1 to 12 printable octets");
+        refuses("trestle.turn.users = [\"a:0x" + "5f".repeat(16) + "\"]", "found a key that coturn has hashed");
         refuses("trestle.turn.users = [\"a:secret\", \"a:other\"]", "trestle.turn.users (not shown), expected a list");
         refuses("trestle.turn.users = [\"" + "a".repeat(509) + ":secret\"]", "names of at most 508 octets");
         String key = "a key of a program";

@@ -180,6 +180,10 @@ public final class TurnCredentialCommands {
         if (name.getBytes(StandardCharsets.UTF_8).length > StaticUser.MAX_NAME_BYTES) {
             throw new ConsoleException("the name is too long; at most " + StaticUser.MAX_NAME_BYTES + " octets");
         }
+        if (StaticUser.isCoturnKey(password)) {
+            throw new ConsoleException("the password is " + StaticUser.COTURN_KEY_PROBLEM
+                    + "; enter the password itself, or choose a new one; nothing was changed");
+        }
         return new StaticUser(name, password);
     }
 

@@ -167,6 +167,10 @@ public final class TurnOptions {
         if (users.stream().map(StaticUser::name).distinct().count() < users.size()) {
             throw options.invalid(TURN + "users", USERS);
         }
+        if (users.stream().map(StaticUser::password).anyMatch(StaticUser::isCoturnKey)) {
+            throw options.invalid(
+                    TURN + "users", "the passwords themselves, but found " + StaticUser.COTURN_KEY_PROBLEM);
+        }
         return users;
     }
 
