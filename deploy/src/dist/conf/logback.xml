@@ -5,8 +5,9 @@
     <encoder>
       <charset>UTF-8</charset>
       <!-- Messages and exceptions can contain text from peers. Control characters are replaced, every line of a stack trace is
-           indented so that it cannot pass for a log entry, and both are truncated. -->
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} %replace(%.-4000msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]','?'}%replace(%replace(%.-32000ex){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]','?'}){'([^\n]+)\n?|\n','&#10; $1'}%nopex%n</pattern>
+           indented so that it cannot pass for a log entry, and both are truncated. Long lines of a stack trace are wrapped, because the
+           journal would split them without the indentation. -->
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} %replace(%.-4000msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]','?'}%replace(%replace(%.-32000ex){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]','?'}){'([^\n]{1,4000})\n?|\n','&#10; $1'}%nopex%n</pattern>
     </encoder>
   </appender>
 

@@ -161,7 +161,7 @@ final class TurnAuthenticator {
         }
         RetiredKeyMatch signed = signedWith(request, user.retired(), algorithm);
         if (signed == null) {
-            answers.challenge(
+            refuseGuess(
                     leg, request, user.username(), RelayRefusal.WRONG_PASSWORD, credentials.mismatch(user.username()));
             return null;
         }
@@ -182,10 +182,27 @@ final class TurnAuthenticator {
         }
         RetiredKeyMatch signed = signedWith(request, answer.retired(), algorithm);
         if (signed == null) {
-            answers.challenge(leg, request, displayName, answer.reason(), answer.detail());
+            refuseGuess(leg, request, displayName, answer.reason(), answer.detail());
             return null;
         }
         return handleRetiredKey(leg, request, displayName, signed);
+    }
+
+    /**
+     * Refuses wrong credentials. The log says if the packet's source may be forged, so that the shipped fail2ban filter does not ban
+     * that address. Only a nonce proves the source of a UDP packet.
+     */
+    private void refuseGuess(
+            TurnClientTransport leg,
+            StunMessage request,
+            @Nullable String username,
+            RelayRefusal reason,
+            String detail) {
+        byte[] nonce = request.value(AttributeType.NONCE);
+        boolean isVerified = leg.fiveTuple().transport().isConnected()
+                || (nonce != null && nonces.verify(nonce, leg.fiveTuple(), clock.nanos()) == TurnNonces.Verdict.FRESH);
+        String unverified = "the sender's address is unverified; " + (detail.isEmpty() ? reason.description() : detail);
+        answers.challenge(leg, request, username, reason, isVerified ? detail : unverified);
     }
 
     /**

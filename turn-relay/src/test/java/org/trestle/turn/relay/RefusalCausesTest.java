@@ -187,6 +187,16 @@ final class RefusalCausesTest {
     }
 
     @Test
+    void aGuessOverUdpWithoutItsOwnNonceHasAnUnverifiedAddress() {
+        for (String name : List.of("bench", "bank")) {
+            var forger = sim.client().challenged().as(name, "guess");
+            forger.nonce = sim.client().challenged().nonce;
+            assertEquals(401, forger.allocate().error());
+            assertTrue(sim.lastRefusal().contains(name + ": the sender's address is unverified; "), sim.lastRefusal());
+        }
+    }
+
+    @Test
     void staticUsers() {
         refused("bench", "guess", "WRONG_PASSWORD bench: the user is known, the password is wrong");
         refused(
