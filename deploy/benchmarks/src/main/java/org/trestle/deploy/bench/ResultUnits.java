@@ -1,6 +1,8 @@
 package org.trestle.deploy.bench;
 
-/** The units of the results from which the published targets are computed. A unit identifies its row in a result file. */
+import java.util.List;
+
+/** The units of the results to which the published pages refer. A unit identifies its row in a result file. */
 public final class ResultUnits {
     public static final String SATURATED = "saturated, CPU µs/message";
     public static final String LIGHT_CPU = "300 messages/s, CPU µs/message";
@@ -40,4 +42,9 @@ public final class ResultUnits {
     public static final String LOOPS_INCIDENTS = "incidents at 1,500 messages/s after a start";
 
     private ResultUnits() {}
+
+    /** Returns whether the results with this unit are whole numbers. */
+    static boolean isCount(String unit) {
+        return List.of(LOST, REPEATED, REFUSED, MISSING_ALARM).contains(unit) || unit.startsWith("incidents ");
+    }
 }

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.DoubleFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -209,10 +210,12 @@ public final class Results {
                 .map(Workload.Sample::value)
                 .sorted()
                 .toList();
+        DoubleFunction<String> format =
+                ResultUnits.isCount(row.unit()) ? count -> Long.toString(Math.round(count)) : Results::number;
         String range = values.size() < 2
                 ? ""
-                : " (" + number(values.get(0)) + " to " + number(values.get(values.size() - 1)) + ")";
-        return "**" + number(median.value()) + "**" + range + (median.note().isEmpty() ? "" : "<br>" + median.note());
+                : " (" + format.apply(values.get(0)) + " to " + format.apply(values.get(values.size() - 1)) + ")";
+        return format.apply(median.value()) + range + (median.note().isEmpty() ? "" : "<br>" + median.note());
     }
 
     /**

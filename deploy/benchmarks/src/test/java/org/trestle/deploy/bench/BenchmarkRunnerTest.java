@@ -95,7 +95,7 @@ final class BenchmarkRunnerTest {
         assertEquals("""
                 | | a 1.0 | b 1.0 |
                 |---|---|---|
-                | chat, CPU µs/message | **9.00** (7.50 to 120) | **42.0** (40.0 to 44.0) |
+                | chat, CPU µs/message | 9.00 (7.50 to 120) | 42.0 (40.0 to 44.0) |
                 """, results.table());
         BenchmarkRunner.write(directory, "chat", "Chat", "As measured.", results);
         assertEquals(3, results.rounds());
@@ -113,7 +113,7 @@ final class BenchmarkRunnerTest {
         String words = output.toString(StandardCharsets.UTF_8);
         assertTrue(words.contains("failed: two messages lost") && words.contains("one round, about 1:00 min"), words);
         assertTrue(
-                results.table().contains("| not measured: no port | not measured: two messages lost | **3.00** |"),
+                results.table().contains("| not measured: no port | not measured: two messages lost | 3.00 |"),
                 results.table());
         assertEquals(
                 List.of("start dead", "stop dead", "stop dead", "start broken", "stop broken", "start a", "stop a"),
@@ -133,7 +133,7 @@ final class BenchmarkRunnerTest {
         assertEquals("""
                 | | a 1.0 | b 1.0 | c 1.0 | Target (maximum) |
                 |---|---|---|---|---|
-                | chat, CPU µs/message | **9.00** | **4.00** | **20.0** | 8.50: **missed**<br>10.0 (2.5 × the best of b, c; measured 2.25 ×): met |
+                | chat, CPU µs/message | 9.00 | 4.00 | 20.0 | 8.50: **missed**<br>10.0 (2.5 × the best of b, c; measured 2.25 ×): met |
                 """, results.table());
     }
 

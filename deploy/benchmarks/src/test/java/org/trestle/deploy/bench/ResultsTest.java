@@ -63,7 +63,7 @@ final class ResultsTest {
         row.add("b", new Workload.Sample(8, ""));
         assertTrue(
                 results.table()
-                        .contains("| **5.00** (3.00 to 5.00)<br>5.0! | **10.0** (8.00 to 10.0) | 4.00: **missed**<br>"
+                        .contains("| 5.00 (3.00 to 5.00)<br>5.0! | 10.0 (8.00 to 10.0) | 4.00: **missed**<br>"
                                 + "5.00 (0.5 × b; measured 0.50 ×): met |"),
                 results.table());
     }

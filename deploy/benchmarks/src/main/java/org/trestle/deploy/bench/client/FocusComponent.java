@@ -25,6 +25,7 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
     private @Nullable ChannelHandlerContext connection;
     private boolean flushScheduled;
     private Consumer<String> handler = stanza -> {};
+    private boolean isStandby;
     private boolean reachable;
     private String closeReason = "";
 
@@ -58,7 +59,22 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
         }
     }
 
+    /** Connects to a connector without waiting for the result of the handshake, which a standby gets only when it is needed. */
+    public static FocusComponent waitAsStandby(
+            LoadGenerator generator, XmppBenchmarkServer server, int number, InetSocketAddress connector) {
+        FocusComponent focus = new FocusComponent(generator, server.component(number), server.secret(number));
+        focus.isStandby = true;
+        focus.dial(connector);
+        return focus;
+    }
+
     private boolean open(InetSocketAddress address) throws IOException {
+        dial(address);
+        generator.awaitCondition(() -> reachable || !closeReason.isEmpty(), "the handshake of the focus");
+        return reachable;
+    }
+
+    private void dial(InetSocketAddress address) {
         ChannelFuture opened = generator.connect(address, new InetSocketAddress("127.0.0.1", 0));
         opened.addListener(done -> {
             if (done.isSuccess()) {
@@ -67,8 +83,11 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
                 generator.fail("the focus could not connect: " + done.cause());
             }
         });
-        generator.awaitCondition(() -> reachable || !closeReason.isEmpty(), "the handshake of the focus");
-        return reachable;
+    }
+
+    /** Returns whether the handshake has succeeded and the stream is open. Runs on the event loop. */
+    public boolean isConnected() {
+        return reachable && closeReason.isEmpty();
     }
 
     /** Passes all further stanzas, except requests and errors, to {@code stanzas}. */
@@ -120,6 +139,8 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
             write(
                     context,
                     "<handshake>" + Digests.sha1Hex(XmlTextSearch.attribute(element, "id") + secret) + "</handshake>");
+        } else if (element.startsWith("<handshake") && isStandby) {
+            reachable = true; // The connector's ping follows, whose answer leads to the promotion.
         } else if (element.startsWith("<handshake")) {
             // A server may accept a component before it routes stanzas to it.
             write(context, "<message from='" + jid() + "' to='" + jid() + "'><body>Hello</body></message>");

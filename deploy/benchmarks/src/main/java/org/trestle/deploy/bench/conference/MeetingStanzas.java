@@ -8,7 +8,20 @@ public final class MeetingStanzas {
     private static final int PRESENCE_PAYLOAD_BYTES = 2000;
     private static final String PRESENCE_PAYLOAD = presencePayload();
 
+    private static final int LARGE_PAYLOAD_BYTES = 10 << 10;
+    private static final String LARGE_PAYLOAD = largePayload();
+
     private MeetingStanzas() {}
+
+    private static String largePayload() {
+        StringBuilder sources = new StringBuilder();
+        for (int source = 1; sources.length() < LARGE_PAYLOAD_BYTES; source++) {
+            sources.append("<source xmlns='urn:xmpp:jingle:apps:rtp:ssma:0' ssrc='")
+                    .append(source)
+                    .append("'><parameter name='msid' value='7c3f9a1e-video-0'/></source>");
+        }
+        return sources.toString();
+    }
 
     private static String presencePayload() {
         StringBuilder payload = new StringBuilder("<nick xmlns='http://jabber.org/protocol/nick'>Participant</nick>"
@@ -58,6 +71,11 @@ public final class MeetingStanzas {
         return "<iq xmlns='jabber:client' type='set' id='f" + sequence + "' to='" + focus
                 + "'><conference xmlns='http://jitsi.org/protocol/focus' room='" + room + "'>"
                 + XmlTextSearch.marker(sequence) + "</conference></iq>";
+    }
+
+    /** Returns a request of about 10 KiB, like one that describes the media of a large call. */
+    public static String largeRequest(String focus, long sequence) {
+        return focusRequest(focus, "call", sequence).replace("</conference>", LARGE_PAYLOAD + "</conference>");
     }
 
     /** Returns a query for the room's features (XEP-0045, section 6.4), which fails if the room does not exist. */

@@ -36,7 +36,7 @@ public final class PairedBench {
     private static final String OPTIONS = """
       --baseline DIR     the distribution with which this build is compared; required
       --also DIR         a further distribution to compare with the baseline; may be repeated
-      --only LIST        loads, separated by commas: chat, rooms, bridge-message, bridge-request, connector-message, connector-request
+      --only LIST        loads, separated by commas: chat, rooms, bridge-message, bridge-request, large-request, connector-message, connector-request
       --rate N           chat messages per second and cluster, to which the other rates are proportional (default 40)
       --seconds N        duration of each load (default 12)
       --warm-stanzas N   stanzas per load and cluster before that (default 900)

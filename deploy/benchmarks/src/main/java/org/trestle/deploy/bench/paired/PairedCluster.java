@@ -90,6 +90,10 @@ final class PairedCluster implements Closeable {
             return conversations(this::chatsTo);
         }
         FocusComponent bridge = bridge(load.usesConnector());
+        if (load == PairedLoad.LARGE_REQUEST) {
+            return conversations(
+                    client -> List.of(number -> client.send(MeetingStanzas.largeRequest(bridge.jid(), number))));
+        }
         boolean isRequest = load == PairedLoad.BRIDGE_REQUEST || load == PairedLoad.CONNECTOR_REQUEST;
         return conversations(client -> List.of(
                 isRequest

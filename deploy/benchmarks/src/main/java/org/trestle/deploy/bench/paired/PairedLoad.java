@@ -8,6 +8,7 @@ enum PairedLoad {
     ROOMS("Rooms of three", 0.75),
     BRIDGE_MESSAGE("A bridge's message", 3),
     BRIDGE_REQUEST("A request to a bridge", 1.5),
+    LARGE_REQUEST("A request of 10 KiB to a bridge", 1),
     CONNECTOR_MESSAGE("A message through a connector", 2),
     CONNECTOR_REQUEST("A request through a connector", 1);
 

@@ -15,7 +15,7 @@ import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.conference.ConferenceBench;
 import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
 import org.trestle.deploy.bench.paired.PairedBench;
-import org.trestle.deploy.bench.pause.PauseWorkload;
+import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.stress.NeighborBench;
@@ -32,7 +32,7 @@ public final class PublishedBench {
 
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
-            Measures the published workloads, and after each one updates docs/bench and the table in README.md.
+            Measures the published workloads, and after each one updates docs/bench and the generated tables of the manual.
               --only LIST        workloads, separated by commas: pauses, paired, failover, chat, meetings, bridge, office, regressions, stress, neighbor, relay (default all)
               --baseline DIR     the distribution of an earlier release, for paired, regressions and relay
               --baseline-name N  the heading of its column (default its version)
@@ -166,8 +166,7 @@ public final class PublishedBench {
             options.addAll(0, List.of("--samples", Integer.toString(samples)));
         }
         if (workload == PublishedWorkload.PAUSES) {
-            return PauseWorkload.measure(
-                    distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));
+            return PauseBench.measure(distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));
         }
         if (workload == PublishedWorkload.PAIRED) {
             options.addAll(List.of("--baseline", baseline));
@@ -226,7 +225,8 @@ public final class PublishedBench {
 
     static Path copyPages(Path checkout, Path directory) throws IOException {
         Files.createDirectories(directory.resolve(PublishedPages.RESULTS));
-        List<String> files = new ArrayList<>(List.of(PublishedPages.README, PublishedPages.PROFILE));
+        List<String> files =
+                new ArrayList<>(List.of(PublishedPages.README, PublishedPages.PROFILE, PublishedPages.SIZING));
         for (PublishedWorkload workload : PublishedWorkload.values()) {
             if (Files.exists(checkout.resolve(PublishedPages.resultFile(workload)))) {
                 files.add(PublishedPages.resultFile(workload));

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.paired.PairedBench;
-import org.trestle.deploy.bench.pause.PauseWorkload;
+import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.stress.NeighborBench;
 import org.trestle.deploy.bench.stress.StressBench;
 
 /** The workloads whose results are published, in the order in which they run. */
 enum PublishedWorkload {
-    PAUSES("Pauses", "--samples 3", PauseWorkload.CONDITIONS),
+    PAUSES("Pauses", "--samples 3", PauseBench.CONDITIONS),
     /** This workload needs {@code --baseline}. */
     PAIRED("The previous release", "--rate 50 --seconds 12 --samples 3", PairedBench.CONDITIONS),
     FAILOVER(
@@ -19,7 +19,8 @@ enum PublishedWorkload {
             "A node is killed, which in the first row has all sessions. Trestle's clients resume on the other nodes, and the time includes the"
                     + " detection of the crash. The ejabberd cluster would lose its sessions, so its time is that of as many new"
                     + " logins. Archives are {archives}.",
-            new Headline(ResultUnits.STORM, "{title} after a crash: time until all are back", "s")),
+            new Headline(ResultUnits.STORM, "{title} after a crash, on nodes that have just started", "s"),
+            new Headline(ResultUnits.WARM_STORM, "{title}: reconnect storm after a crash", "s")),
     CHAT(
             "Chat",
             "--only chat,growth --chat-clients 1000 --warm-up 40 --seconds 6 --samples 5",

@@ -1,7 +1,6 @@
 package org.trestle.deploy.bench.published;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -11,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
@@ -24,41 +22,51 @@ final class ReadmeFigures {
     /** The messages are sent at random times, so a server that keeps up can still be slightly below the rate. */
     private static final double MIN_SHARE_OF_RATE = 0.9;
 
+    /** Marks the figure of a server that did not reach the row's rate. */
+    private static final String BELOW_RATE = " †";
+
     private final Map<PublishedWorkload, Results> sections;
-    private final boolean hasSeveralVersions;
 
     ReadmeFigures(Map<PublishedWorkload, Results> all) {
         sections = new LinkedHashMap<>(all);
         sections.keySet().removeIf(workload -> workload != PublishedWorkload.PAUSES && workload.headlines.isEmpty());
-        hasSeveralVersions = sections.values().stream()
-                        .map(results -> results.version(PublishedPages.trestle(results)))
-                        .distinct()
-                        .count()
-                > 1;
     }
 
     String text() {
         Results pauses = sections.get(PublishedWorkload.PAUSES);
         StringBuilder text = new StringBuilder(pauses == null ? "" : pauses(pauses));
-        text.append("| Measurement | Trestle | Others in the same run |\n|---|---|---|\n");
+        List<String> columns = sections.values().stream()
+                .flatMap(results -> peers(results).stream())
+                .map(ReadmeFigures::column)
+                .distinct()
+                .toList();
+        text.append("| Measurement | Trestle cluster |");
+        columns.forEach(column -> text.append(' ').append(column).append(" |"));
+        text.append("\n|---|").append("---:|".repeat(1 + columns.size())).append('\n');
         Set<String> versions = new LinkedHashSet<>();
         sections.forEach((workload, results) -> {
             for (PublishedWorkload.Headline headline : workload.headlines) {
                 rows(results, headline.unit())
                         .findFirst()
-                        .ifPresent(row -> text.append(comparison(headline, row, results)));
+                        .ifPresent(row -> text.append(comparison(headline, row, results, columns)));
             }
             peers(results)
                     .forEach(peer -> versions.add(
                             results.heading(peer).replace(", three nodes", "").replaceAll("(-| \\().*", "")));
         });
-        return text + "\n" + PublishedPages.origins(sections) + "- The others: " + String.join(", ", versions) + ".\n";
+        String note = text.indexOf(BELOW_RATE) < 0 ? "" : "-" + BELOW_RATE + " The server did not reach this rate.\n";
+        return text + "\n" + note + PublishedPages.origins(sections) + "- The others: " + String.join(", ", versions)
+                + ".\n";
+    }
+
+    private static String column(String server) {
+        return server.replaceAll(" [0-9.]+$", "").replace(", three nodes", " cluster");
     }
 
     private static String pauses(Results results) {
         String own = PublishedPages.trestle(results);
         StringBuilder table = new StringBuilder(
-                "| Fault of the node in use | Pause for a bridge behind a connector | Pause for a user who resumes | Messages lost | Repeated |\n|---|---|---|---|---|\n");
+                "| Fault | Pause for a bridge behind a connector | Pause for a user who resumes | Messages lost | Repeated |\n|---|---|---|---|---|\n");
         for (Results.Row fault : rows(results, ResultUnits.BRIDGE_PAUSE).toList()) {
             table.append("| ").append(fault.title());
             for (String unit :
@@ -88,16 +96,20 @@ final class ReadmeFigures {
                         : String.format(Locale.ROOT, " (%.1f to %.1f)", samples.getMin(), samples.getMax()));
     }
 
-    private String comparison(PublishedWorkload.Headline headline, Results.Row row, Results results) {
-        String own = PublishedPages.trestle(results);
-        String others = peers(results).stream()
-                .filter(peer -> row.median(peer) != null || hasFailed(results, peer))
-                .sorted(Comparator.comparingDouble(peer -> value(row, peer)))
-                .map(peer -> peer.replaceAll(" [0-9.]+$", "").replace(", three nodes", " cluster") + " "
-                        + cell(headline, row, peer, results))
-                .collect(Collectors.joining(", "));
-        return "| " + headline.label().replace("{title}", row.title()) + " | " + cell(headline, row, own, results)
-                + (hasSeveralVersions ? " in " + results.version(own) : "") + " | " + others + " |\n";
+    private static String comparison(
+            PublishedWorkload.Headline headline, Results.Row row, Results results, List<String> columns) {
+        StringBuilder text = new StringBuilder("| " + headline.label().replace("{title}", row.title()) + " | ")
+                .append(cell(headline, row, PublishedPages.trestle(results), results));
+        for (String column : columns) {
+            text.append(" | ")
+                    .append(peers(results).stream()
+                            .filter(peer -> column(peer).equals(column))
+                            .filter(peer -> row.median(peer) != null || hasFailed(results, peer))
+                            .findFirst()
+                            .map(peer -> cell(headline, row, peer, results))
+                            .orElse("–"));
+        }
+        return text + " |\n";
     }
 
     private static String cell(PublishedWorkload.Headline headline, Results.Row row, String server, Results results) {
@@ -106,11 +118,10 @@ final class ReadmeFigures {
             return "not measured";
         }
         String text = Results.number(sample.value()) + " " + headline.symbol();
-        String shortfall = shortfall(row, server, results);
-        return (shortfall.isEmpty() && isClearlyBest(row, server, results) ? "**" + text + "**" : text)
-                + (row.unit().equals(ResultUnits.SATURATED) ? " at " + rateOf(sample) + "/s" : "")
-                + (row.unit().equals(ResultUnits.LIGHT_DELAY) ? " (" + sample.note() + ")" : "")
-                + shortfall;
+        if (isBelowRate(row, server, results)) {
+            return text + BELOW_RATE;
+        }
+        return isClearlyBest(row, server, results) ? "**" + text + "**" : text;
     }
 
     /** Returns whether the server's range lies below those of all others. A single sample has no range. */
@@ -125,24 +136,19 @@ final class ReadmeFigures {
                 && others.stream().allMatch(other -> other.getCount() > 1 && own.getMax() < other.getMin());
     }
 
-    /** Returns a remark if the row has a fixed rate that the server did not reach. */
-    private static String shortfall(Results.Row row, String server, Results results) {
+    /** Returns whether the row has a fixed rate that the server did not reach. */
+    private static boolean isBelowRate(Results.Row row, String server, Results results) {
         Matcher offered = FIXED_RATE.matcher(row.unit());
-        if (!offered.find()) {
-            return "";
-        }
-        return rows(results, ResultUnits.LIGHT_CPU)
-                .findFirst()
-                .map(cpu -> cpu.median(server))
-                .map(ReadmeFigures::rateOf)
-                .filter(rate -> Integer.parseInt(rate.replace(",", ""))
-                        < MIN_SHARE_OF_RATE * Integer.parseInt(offered.group(1)))
-                .map(rate -> " at only " + rate + "/s")
-                .orElse("");
+        return offered.find()
+                && rows(results, ResultUnits.LIGHT_CPU)
+                        .findFirst()
+                        .map(cpu -> cpu.median(server))
+                        .filter(sample -> rateOf(sample) < MIN_SHARE_OF_RATE * Integer.parseInt(offered.group(1)))
+                        .isPresent();
     }
 
-    private static String rateOf(Workload.Sample sample) {
-        return sample.note().split(" ", -1)[0];
+    private static int rateOf(Workload.Sample sample) {
+        return Integer.parseInt(sample.note().split(" ", -1)[0].replace(",", ""));
     }
 
     private static Stream<Results.Row> rows(Results results, String unit) {

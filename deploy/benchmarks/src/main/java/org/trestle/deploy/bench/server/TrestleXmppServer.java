@@ -30,6 +30,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     private static final int CONNECTOR_CLIENTS = 25800;
 
+    private static final int STANDBY_PORT_OFFSET = 100;
     private static final int CLIENTS = 25222;
     private static final int COMPONENTS = 25223;
     private static final int WEB = 25443;
@@ -215,13 +216,27 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         return new InetSocketAddress("127.0.0.1", CONNECTOR + settings.network());
     }
 
+    public InetSocketAddress standbyConnector() {
+        return new InetSocketAddress("127.0.0.1", connector().getPort() + STANDBY_PORT_OFFSET);
+    }
+
     public Path connectorLog() {
         return directory.resolve("connector/log");
     }
 
     /** Starts a connector for a component, and waits until it listens. The caller stops it. */
     public ServerProcess startConnector(int component, int preferredNode) throws IOException {
-        Path home = ServerProcess.recreateDirectory(directory.resolve("connector"));
+        return startConnector("connector", connector(), component, preferredNode);
+    }
+
+    /** Like {@link #startConnector(int, int)}, for a second instance of the component. */
+    public ServerProcess startStandbyConnector(int component, int preferredNode) throws IOException {
+        return startConnector("standby", standbyConnector(), component, preferredNode);
+    }
+
+    private ServerProcess startConnector(String instance, InetSocketAddress address, int component, int preferredNode)
+            throws IOException {
+        Path home = ServerProcess.recreateDirectory(directory.resolve(instance));
         String config = home.resolve("connector.conf").toString();
         runTrestle("connector", "init", "bridge" + component, "--output", config);
         List<String> addresses = IntStream.range(0, nodes.size())
@@ -233,14 +248,14 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                         .replaceFirst(
                                 "(?m)^ *nodes = .*",
                                 "nodes = " + addresses + ", component-port = "
-                                        + connector().getPort() + ", client-port = "
-                                        + (CONNECTOR_CLIENTS + settings.network())));
+                                        + address.getPort() + ", client-port = "
+                                        + (CONNECTOR_CLIENTS + address.getPort() - CONNECTOR)));
         ServerProcess connector = new ServerProcess();
         ProcessBuilder program =
                 new ProcessBuilder(distribution.resolve("bin/trestle").toString(), "connector", "--config", config);
         program.environment().putAll(environment.apply(preferredNode));
-        connector.start(program.directory(home.toFile()), connectorLog());
-        connector.awaitPort(connector());
+        connector.start(program.directory(home.toFile()), home.resolve("log"));
+        connector.awaitPort(address);
         return connector;
     }
 

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,21 +29,25 @@ final class PublishedPagesTest {
                 pages.profile(),
                 Files.readString(CHECKOUT.resolve(PublishedPages.PROFILE)),
                 PublishedPages.PROFILE + STALE);
+        assertEquals(
+                pages.sizing(),
+                Files.readString(CHECKOUT.resolve(PublishedPages.SIZING)),
+                PublishedPages.SIZING + STALE);
     }
 
     @Test
-    void theReadmeHasAtMostEightFigures() {
+    void theReadmeHasAtMostNineComparisons() {
         assertTrue(Stream.of(PublishedWorkload.values())
                         .mapToInt(workload -> workload.headlines.size())
                         .sum()
-                <= 8);
+                <= 9);
     }
 
     @Test
     void everyResultNamesItsCommitAndConditions() throws IOException {
         for (PublishedWorkload workload : PublishedWorkload.values()) {
             if (!Files.exists(CHECKOUT.resolve(PublishedPages.resultFile(workload)))) {
-                continue; // The page shows its targets as not measured.
+                continue; // The page shows its limits as not measured.
             }
             Results results = BenchmarkRunner.read(CHECKOUT.resolve(PublishedPages.RESULTS), workload.id());
             assertTrue(results.fact("commit").matches("[0-9a-f]{8,}(-dirty)?"), workload.id());
@@ -54,52 +57,46 @@ final class PublishedPagesTest {
     }
 
     @Test
-    void theProfileHasASectionForEveryTarget() throws IOException {
-        List<String> sections = Files.readAllLines(CHECKOUT.resolve(PublishedPages.PROFILE)).stream()
-                .filter(line -> line.startsWith("## "))
-                .map(line -> line.substring(3).toLowerCase(Locale.ROOT).replace(' ', '-'))
-                .toList();
-        for (PublishedTarget target : PublishedTarget.values()) {
-            assertTrue(sections.contains(target.section), () -> target.section + " is not among " + sections);
+    void theLimitsAreComparedWithTheResults(@TempDir Path checkout) throws IOException {
+        String page = pagesWith(checkout, PublishedWorkload.PAUSES, """
+                server|Trestle|9.9.9
+                workload|Power loss of the node|a bridge's pause in seconds
+                sample|Trestle|3
+                sample|Trestle|4
+                sample|Trestle|9
+                workload|Power loss of the node|messages lost
+                sample|Trestle|0
+                sample|Trestle|0
+                sample|Trestle|1
+                workload|Drain of the node|a bridge's pause in seconds
+                sample|Trestle|0.1
+                failed|Trestle|disconnected
+                workload|Power loss of the node and the active bridge|a bridge's pause in seconds
+                sample|Trestle|11
+                """).profile();
+        for (String row : List.of(
+                "after its node has failed | 8 s | 9.9.9 | [kept](../bench/results.md#pauses) |",
+                "in a drain of its node | 1 s | 9.9.9 | [not measured]",
+                "until its standby serves | 10 s | 9.9.9 | [**exceeded**]",
+                "loses or repeats | 0 | 9.9.9 | [**exceeded**]")) {
+            assertTrue(page.contains(row), () -> row + " is not in\n" + page);
         }
     }
 
     @Test
-    void targetsAreComputedFromTheResults(@TempDir Path checkout) throws IOException {
-        PublishedBench.copyPages(CHECKOUT, checkout);
-        Files.writeString(
-                checkout.resolve(PublishedPages.resultFile(PublishedWorkload.FAILOVER)), """
-                server|Trestle, three nodes
-                workload|Storm|seconds until all are back
-                sample|Trestle, three nodes|6
-                sample|Prosody|30
-                sample|ejabberd|10
-                sample|ejabberd, three nodes|8
-                """.replace('|', '\t'));
-        Files.writeString(
-                checkout.resolve(PublishedPages.resultFile(PublishedWorkload.MEETINGS)), """
-                server|Trestle, three nodes
+    void theThroughputIsLimitedByTheCoresOrTheBusiestThread(@TempDir Path checkout) throws IOException {
+        String page = pagesWith(checkout, PublishedWorkload.MEETINGS, """
                 workload|Meetings|saturated, CPU µs/message
-                sample|Trestle, three nodes|100
-                sample|Prosody|9000
-                failed|ejabberd|a timeout
-                workload|Meetings|stanzas refused in the first two minutes
-                sample|Trestle, three nodes|1
-                workload|Meetings|300 messages/s, wake-ups per message
-                sample|Trestle, three nodes|30
-                sample|Trestle, three nodes|11
-                sample|Trestle, three nodes|10
-                """.replace('|', '\t'));
-
-        String page = new PublishedPages(checkout).profile();
-
-        for (String row : List.of(
-                "storm, time |  | 0.7 × the ejabberd cluster | 0.75 × | **missed**: [what limits it](#reconnect-storms) |",
-                "Meetings at saturation, CPU per stanza |  | 0.25 × the best single-node peer |  | not measured |",
-                "| 12 wake-ups | 11 | met |",
-                "| 0 refused stanzas | 1 | **missed**")) {
-            assertTrue(page.contains(row), () -> row + " is not in\n" + page);
-        }
+                sample|Trestle|1000
+                workload|Meetings|ten times the size, CPU per message relative to the steady cost
+                sample|Trestle|2
+                workload|Meetings|saturated, busiest apply thread, CPU µs/message
+                sample|Trestle|200
+                workload|Meetings|saturated, busiest Raft thread, CPU µs/message
+                sample|Trestle|100
+                """).sizing();
+        assertTrue(page.contains("| Three with 2 each | 3,000, limited by the cores |"), page);
+        assertTrue(page.contains("| Three with 4 each | 5,000, limited by the apply thread |"), page);
     }
 
     @Test
@@ -120,8 +117,9 @@ final class PublishedPagesTest {
 
         PublishedPages pages = new PublishedPages(checkout);
 
-        String row = "| Chat at saturation: CPU per message | 210 µs at 4,000/s in 0.4.0 "
-                + "| ejabberd 150 µs at 5,000/s, Prosody not measured |\n";
+        String row = "| Chat at saturation: CPU per message | 210 µs | – | not measured | 150 µs | – |\n";
+        String heading = "| Measurement | Trestle cluster | ejabberd cluster | Prosody | ejabberd | coturn |\n";
+        assertTrue(pages.readme().contains(heading), pages.readme());
         assertTrue(pages.readme().contains(row), pages.readme());
         assertTrue(pages.page().contains("Trestle 0.3.0, the CPU time per message differs by +110.0 %"), pages.page());
     }
@@ -143,10 +141,9 @@ final class PublishedPagesTest {
                 sample|Prosody|444|median 5 ms
                 """);
         for (String cell : List.of(
-                "| **111 µs** in",
-                "Prosody 222 µs at only 82/s",
-                "| 333 ms (median 9 ms)",
-                "444 ms (median 5 ms) at only 82/s")) {
+                "| **111 µs** | – | 222 µs † |",
+                "| 333 ms | – | 444 ms † |",
+                "- † The server did not reach this rate.")) {
             assertTrue(readme.contains(cell), () -> cell + " is not in\n" + readme);
         }
     }
@@ -172,9 +169,27 @@ final class PublishedPagesTest {
         assertTrue(readme.contains("| Drain | failed |"), readme);
     }
 
+    @Test
+    void theResultPageHasWholeCountsAndNoBoldMedians(@TempDir Path checkout) throws IOException {
+        String page = pagesWith(checkout, PublishedWorkload.PAUSES, """
+                server|Trestle
+                workload|Crash|a bridge's pause in seconds
+                sample|Trestle|1
+                workload|Crash|messages lost
+                sample|Trestle|0
+                sample|Trestle|7
+                """).page();
+        assertTrue(page.contains("pause in seconds | 1.00 |\n| Crash, messages lost | 7 (0 to 7) |"), page);
+    }
+
     private static String readmeWith(Path checkout, PublishedWorkload workload, String results) throws IOException {
+        return pagesWith(checkout, workload, results).readme();
+    }
+
+    private static PublishedPages pagesWith(Path checkout, PublishedWorkload workload, String results)
+            throws IOException {
         PublishedBench.copyPages(CHECKOUT, checkout);
         Files.writeString(checkout.resolve(PublishedPages.resultFile(workload)), results.replace('|', '\t'));
-        return new PublishedPages(checkout).readme();
+        return new PublishedPages(checkout);
     }
 }

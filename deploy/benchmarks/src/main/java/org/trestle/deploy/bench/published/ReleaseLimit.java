@@ -1,0 +1,126 @@
+package org.trestle.deploy.bench.published;
+
+import static org.trestle.deploy.bench.published.PublishedWorkload.FAILOVER;
+import static org.trestle.deploy.bench.published.PublishedWorkload.MEETINGS;
+import static org.trestle.deploy.bench.published.PublishedWorkload.NEIGHBOR;
+import static org.trestle.deploy.bench.published.PublishedWorkload.PAIRED;
+import static org.trestle.deploy.bench.published.PublishedWorkload.PAUSES;
+import static org.trestle.deploy.bench.published.PublishedWorkload.STRESS;
+
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.trestle.deploy.bench.ResultUnits;
+import org.trestle.deploy.bench.Results;
+import org.trestle.deploy.bench.stress.NeighborWorkload;
+
+/** The limits that the published results of a release must keep. */
+enum ReleaseLimit {
+    NODE_FAILURE(
+            "A bridge's pause after its node has failed",
+            PAUSES,
+            "(Crash|Power loss)(?!.*bridge).*",
+            8,
+            " s",
+            ResultUnits.BRIDGE_PAUSE),
+    NODE_DRAIN(
+            "A bridge's pause in a drain of its node",
+            PAUSES,
+            "Drain(?!.*bridge).*",
+            1,
+            " s",
+            ResultUnits.BRIDGE_PAUSE),
+    TAKEOVER("A bridge's pause until its standby serves", PAUSES, ".*bridge", 10, " s", ResultUnits.BRIDGE_PAUSE),
+    LOSS(
+            "Messages that a node's failure or drain loses or repeats",
+            PAUSES,
+            "(?!.*bridge).*",
+            0,
+            "",
+            ResultUnits.LOST,
+            ResultUnits.REPEATED),
+    REGRESSION("CPU time of each paired load", PAIRED, ".*", 1.05, " × the previous release", ResultUnits.RELATIVE_CPU),
+    STORM(
+            "A bridge's request during a storm on warm nodes, p99",
+            FAILOVER,
+            ".*",
+            1000,
+            " ms",
+            ResultUnits.BRIDGE_PROBE),
+    REFUSALS("Stanzas refused in the first two minutes after a start", MEETINGS, ".*", 0, "", ResultUnits.REFUSED),
+    SLOW_DISKS(
+            "Delay added by slow flushes on all nodes",
+            STRESS,
+            ".*",
+            2.5,
+            " × the flush time",
+            ResultUnits.SLOW_FLUSHES,
+            ResultUnits.SLOWER_FLUSHES),
+    SLOW_FOLLOWER(
+            "Delay added by one slow follower", STRESS, ".*", 0.1, " × the flush time", ResultUnits.SLOW_FOLLOWER),
+    INCIDENTS(
+            "Incidents with slow flushes, overload or 16 event loops",
+            STRESS,
+            ".*",
+            0,
+            "",
+            ResultUnits.FLUSH_INCIDENTS,
+            ResultUnits.OVERLOAD_INCIDENTS,
+            ResultUnits.LOOPS_INCIDENTS),
+    ALARM("Overloads without an alarm", STRESS, ".*", 0, "", ResultUnits.MISSING_ALARM),
+    NEIGHBOR_INCIDENTS("Incidents beside busy neighbors", NEIGHBOR, ".*", 0, "", NeighborWorkload.INCIDENTS),
+    NEIGHBOR_DELAY(
+            "A bridge's request beside busy neighbors, p99", NEIGHBOR, ".*", 250, " ms", ResultUnits.BRIDGE_PROBE);
+
+    final PublishedWorkload workload;
+    private final String label;
+    private final String titles;
+    private final double limit;
+    private final String symbol;
+
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+    private final List<String> units;
+
+    /** The limit applies to each result whose title matches the regular expression {@code titles}, and that has one of the units. */
+    ReleaseLimit(
+            String label, PublishedWorkload workload, String titles, double limit, String symbol, String... units) {
+        this.label = label;
+        this.workload = workload;
+        this.titles = titles;
+        this.limit = limit;
+        this.symbol = symbol;
+        this.units = List.of(units);
+    }
+
+    /** Returns this limit's row of the Markdown table. The figure itself is only on the result page. */
+    String row(Results results) {
+        String own = PublishedPages.trestle(results);
+        String section =
+                workload.title.toLowerCase(Locale.ROOT).replace(",", "").replace(' ', '-');
+        return "| " + label + " | "
+                + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + symbol + " | " + results.version(own)
+                + " | [" + verdict(results, own) + "](../bench/results.md#" + section + ") |\n";
+    }
+
+    private String verdict(Results results, String own) {
+        List<Results.Row> rows = results.rows().stream()
+                .filter(row -> row.title().matches(titles))
+                .toList();
+        List<Results.Row> measured = rows.stream()
+                .filter(row -> units.contains(row.unit()) && row.median(own) != null)
+                .toList();
+        if (measured.stream().anyMatch(row -> value(row, own) > limit)) {
+            return "**exceeded**";
+        }
+        boolean hasFailed = rows.stream().anyMatch(row -> row.failures().containsKey(own));
+        return measured.isEmpty() || hasFailed ? "not measured" : "kept";
+    }
+
+    /** A median would hide an event that must never occur. */
+    private double value(Results.Row row, String own) {
+        return limit == 0
+                ? row.statistics(own).getMax()
+                : Objects.requireNonNull(row.median(own)).value();
+    }
+}
