@@ -53,6 +53,13 @@ final class ArchitecturePageTest {
     }
 
     @Test
+    void everyStepOfAnElectionAndACommitExists() throws IOException {
+        String page = Files.readString(PAGE.resolveSibling("raft.md"));
+        assertTrue(REFERENCE.matcher(page).results().count() > 30, "the page should name many methods");
+        assertEquals(List.of(), unknownNames(page), "update raft.md");
+    }
+
+    @Test
     void everyPackageInTheIndexExists() throws IOException {
         String index = Files.readString(PAGE).split("\\| Subject \\|", 2)[1].split("\n\n", 2)[0];
         List<Path> files = Repository.javaFiles("src/main");

@@ -136,7 +136,9 @@ final class Scheduler {
             return Optional.empty();
         }
         boolean hasRoomForCluster = count(Load.CLUSTER) < Math.max(1, host.cores() / CORES_PER_CLUSTER);
-        Optional<Job> preferred = (hasRoomForCluster ? nextCluster().or(() -> pending.stream().findFirst()) : nextProcess())
+        Optional<Job> preferred = (hasRoomForCluster
+                        ? nextCluster().or(() -> pending.stream().findFirst())
+                        : nextProcess())
                 .or(() -> pending.stream().findFirst().filter(job -> job.stage().equals(Plan.REST)));
         return preferred.filter(job -> switch (job.load()) {
             case ALONE -> running.isEmpty();
@@ -150,7 +152,8 @@ final class Scheduler {
         return pending.isEmpty() || pending.get(0).load() == Load.ALONE
                 ? Optional.empty()
                 : pending.stream()
-                        .filter(job -> job.load() == Load.CLUSTER && !job.stage().equals(Plan.REST))
+                        .filter(job ->
+                                job.load() == Load.CLUSTER && !job.stage().equals(Plan.REST))
                         .findFirst();
     }
 

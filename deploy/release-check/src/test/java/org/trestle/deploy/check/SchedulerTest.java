@@ -113,7 +113,8 @@ final class SchedulerTest implements Host {
 
     @Test
     void aClusterOvertakesProcessesButNotAJobThatWaitsToRunAlone() throws Exception {
-        call(List.of(job("a"), job("b"), job("browser", Load.ALONE), job("one", Load.CLUSTER), job("two", Load.CLUSTER)));
+        call(List.of(
+                job("a"), job("b"), job("browser", Load.ALONE), job("one", Load.CLUSTER), job("two", Load.CLUSTER)));
         assertEquals(List.of("one", "a"), started);
         pass("a", "one", "b", "browser");
         assertEquals(List.of("one", "a", "b", "browser", "two"), started);
