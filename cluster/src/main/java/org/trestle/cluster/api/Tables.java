@@ -158,9 +158,12 @@ public interface Tables {
         return awaitAppliedEverywhere();
     }
 
-    /** Like {@link #awaitAppliedEverywhere(Predicate)}, but waits only for the entries up to {@code index}. */
-    default CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
-        return awaitAppliedEverywhere(evenIfSlow);
+    /**
+     * Like {@link #awaitAppliedEverywhere(Predicate)} for the entries up to {@code index}, but without a time limit for the members
+     * that match {@code isRequired} and still answer.
+     */
+    default CompletionStage<Void> awaitAppliedBy(long index, Predicate<NodeId> isRequired) {
+        return awaitAppliedEverywhere(isRequired);
     }
 
     /**

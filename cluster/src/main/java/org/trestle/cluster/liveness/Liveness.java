@@ -487,6 +487,18 @@ public final class Liveness implements AutoCloseable {
         return waiting.await(index, () -> isAppliedEverywhere(index, null, evenIfSlow), lease.lease());
     }
 
+    /**
+     * Like {@link #awaitAppliedEverywhere(long, Predicate)}, but a required member that still answers keeps its clients, so the wait
+     * for it has no limit.
+     */
+    public CompletionStage<Void> awaitAppliedBy(long index, Predicate<NodeId> isRequired) {
+        return awaitAppliedEverywhere(index, isRequired)
+                .thenCompose(waited -> members.members().stream()
+                                .anyMatch(member -> isServingWithout(index, member) && isRequired.test(member))
+                        ? awaitAppliedBy(index, isRequired)
+                        : CompletableFuture.completedFuture(null));
+    }
+
     private void timeMembers(long index) {
         slowMembers.update();
         for (NodeId member : members.members()) {

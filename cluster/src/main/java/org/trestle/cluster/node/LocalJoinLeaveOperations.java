@@ -253,6 +253,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
         public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
             return whileMember(now -> now.liveness().awaitAppliedEverywhere(index, evenIfSlow));
         }
+
+        @Override
+        public CompletionStage<Void> awaitAppliedBy(long index, Predicate<NodeId> isRequired) {
+            return whileMember(now -> now.liveness().awaitAppliedBy(index, isRequired));
+        }
     }
 
     private CompletionStage<Void> whileMember(Function<LocalClusterMember, CompletionStage<Void>> task) {

@@ -22,6 +22,11 @@ public interface ApplyBarrier {
         return awaitAppliedEverywhere(index);
     }
 
+    /** See {@link org.trestle.cluster.api.Tables#awaitAppliedBy}. */
+    default CompletionStage<Void> awaitAppliedBy(long index, Predicate<NodeId> isRequired) {
+        return awaitAppliedEverywhere(index, isRequired);
+    }
+
     /**
      * Completes when this node and every other reachable member have applied the entry at {@code index} and notified
      * their listeners. Fails with {@link org.trestle.cluster.api.ClusterUnavailableException} if this node loses quorum

@@ -292,7 +292,7 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
-    public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
-        return others.awaitAppliedEverywhere(index, evenIfSlow);
+    public CompletionStage<Void> awaitAppliedBy(long index, Predicate<NodeId> isRequired) {
+        return others.awaitAppliedBy(index, isRequired);
     }
 }

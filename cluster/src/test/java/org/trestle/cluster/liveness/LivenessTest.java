@@ -306,6 +306,24 @@ final class LivenessTest {
         assertTrue(watched.within(Duration.ofSeconds(3), rebind.toCompletableFuture()::isDone));
     }
 
+    /** A direct stanza would otherwise overtake an archived message on a node whose log thread is stuck. */
+    @Test
+    void theWaitForARequiredMemberThatIsOnlyBehindHasNoLimit() {
+        LivenessCluster watched = serving(1);
+        int behind = follower(watched);
+        LivenessCluster.Process other = watched.at(leader(watched));
+        long unapplied = other.node().state().appliedIndex() + 1000;
+
+        var required = other.liveness().awaitAppliedBy(unapplied, TestCluster.id(behind)::equals);
+        var unconcerned = other.liveness().awaitAppliedBy(unapplied, member -> false);
+        watched.advance(Duration.ofSeconds(10));
+
+        assertTrue(unconcerned.toCompletableFuture().isDone());
+        assertFalse(required.toCompletableFuture().isDone());
+        watched.kill(behind);
+        assertTrue(watched.within(Duration.ofSeconds(3), required.toCompletableFuture()::isDone));
+    }
+
     /** Under any network faults, no running process serves in an epoch that the cluster has ended. */
     @Test
     void aNodeDeclaredLostNeverServes() {

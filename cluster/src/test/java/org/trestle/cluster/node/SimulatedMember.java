@@ -229,6 +229,11 @@ public final class SimulatedMember implements Cluster {
         public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
             return liveness.awaitAppliedEverywhere(index, evenIfSlow);
         }
+
+        @Override
+        public CompletionStage<Void> awaitAppliedBy(long index, Predicate<NodeId> isRequired) {
+            return liveness.awaitAppliedBy(index, isRequired);
+        }
     }
 
     public ReplicatedLog log() {

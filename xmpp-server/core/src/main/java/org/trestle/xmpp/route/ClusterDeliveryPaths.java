@@ -192,7 +192,7 @@ final class ClusterDeliveryPaths implements DeliveryPaths {
     @Override
     public CompletionStage<?> awaitLogDeliveries(long index, @Nullable List<Jid> addressees) {
         return cluster.tables()
-                .awaitAppliedEverywhere(
+                .awaitAppliedBy(
                         index, slow -> addressees == null || addressees.stream().anyMatch(to -> mayServe(slow, to)));
     }
 
