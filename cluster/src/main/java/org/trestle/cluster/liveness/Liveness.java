@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
@@ -179,6 +180,7 @@ public final class Liveness implements AutoCloseable {
         if (now - round >= 0) {
             pingInterval = serving && members.isIdle() ? lease.ping().multipliedBy(IDLE_PING_FACTOR) : lease.ping();
             pings.round(pingInterval);
+            reportIfCutOff(now);
             // Report this node's applied index in every ping round, because a member that has just joined has not asked
             // for such reports yet.
             reportApplied();
@@ -189,6 +191,16 @@ public final class Liveness implements AutoCloseable {
         long pause = pause(now);
         nextCheckNanos = now + pause;
         tick = timers.after(Duration.ofNanos(pause), () -> loop.execute(this::runPeriodicCheck));
+    }
+
+    /** A node that can send but not receive is never silent, so the leader would not fail its sessions over by itself. */
+    private void reportIfCutOff(long now) {
+        if (ownEpoch == NONE
+                && lastEpoch != NONE
+                && now - lastQuorum >= lease.lease().plus(lease.margin()).toNanos()
+                && members.hasLevel(Cluster.LEVEL_ORDERED_HANDOVER)) {
+            pings.reportCutOff(lastEpoch);
+        }
     }
 
     /**

@@ -10,7 +10,8 @@ import org.trestle.cluster.transport.PeerTransport;
 
 /**
  * The leader's failure detector. It declares a member lost once the member has been silent for the lease time plus a
- * safety margin, or immediately if the member's process has exited or shut down. Confined to the control executor.
+ * safety margin, or immediately if the member's process has exited or shut down. A member that is heard, but reports that
+ * it finds no quorum, counts as silent. Confined to the control executor.
  */
 final class LostMemberDetector {
     /**
@@ -109,7 +110,9 @@ final class LostMemberDetector {
         boolean left = pings.hasLeft(member, epoch);
         boolean gone = left || pings.lastGone(member) > seen.since();
         long timeoutNanos = lease.lease().plus(lease.margin()).toNanos();
-        if (!gone && silent < timeoutNanos) {
+        // After an outage of the whole cluster, a member gets the same time to find the leader as a silent one.
+        boolean isCutOff = pings.isCutOffAfter(member, epoch, seen.since() + timeoutNanos);
+        if (!gone && !isCutOff && silent < timeoutNanos) {
             nextLossDeadline = now + Math.min(nextLossDeadline - now, timeoutNanos - silent);
             return;
         }
@@ -122,7 +125,7 @@ final class LostMemberDetector {
         LOG.warn(
                 "node={} is lost: {}",
                 member,
-                left
+                left || isCutOff
                         ? "it has stopped serving"
                         : gone ? "its process has ended" : "silent for " + silent / 1_000_000 + " ms");
         announcer

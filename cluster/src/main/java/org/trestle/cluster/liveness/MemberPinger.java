@@ -1,5 +1,6 @@
 package org.trestle.cluster.liveness;
 
+import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
@@ -18,6 +19,7 @@ import org.trestle.cluster.transport.PeerTransport;
 final class MemberPinger {
     static final String SUBJECT = "ping";
     static final String LEAVE = "leave";
+    private static final String CUT_OFF = "cut-off";
 
     /**
      * Every member is pinged at least once in this many rounds, even if it was heard from recently. The ping response
@@ -33,8 +35,12 @@ final class MemberPinger {
     private final Runnable onChange;
     private final Runnable answered;
     private final Map<NodeId, MemberContact> seen = new ConcurrentHashMap<>();
+    private final Map<NodeId, CutOffReport> cutOff = new ConcurrentHashMap<>();
     private final RoundTrips roundTrips = new RoundTrips();
     private int rounds;
+
+    /** A member's latest report that it has ended an epoch and still finds no quorum, and when that arrived. */
+    private record CutOffReport(long epoch, long nanos) {}
 
     /**
      * An immutable record of what is known about one member.
@@ -99,6 +105,12 @@ final class MemberPinger {
             }
             return CompletableFuture.completedFuture(position());
         });
+        transport.onMessage(CUT_OFF, (from, body) -> {
+            if (body.readableBytes() >= Long.BYTES) {
+                cutOff.put(from, new CutOffReport(body.readLong(), timers.nanos()));
+                onChange.run();
+            }
+        });
         transport.handle(LEAVE, (from, body) -> {
             if (body.length == Long.BYTES) {
                 recordLeave(from, ByteBuffer.wrap(body).getLong());
@@ -114,6 +126,7 @@ final class MemberPinger {
      */
     void round(Duration pause) {
         seen.keySet().retainAll(members.members());
+        cutOff.keySet().retainAll(members.members());
         roundTrips.retain(members.members());
         boolean all = rounds++ % PING_ALL_EVERY == 0;
         for (NodeId member : members.members()) {
@@ -187,6 +200,21 @@ final class MemberPinger {
                 transport.request(member, LEAVE, body, timeout);
             }
         }
+    }
+
+    /** Tells the members that can still hear this node that it has ended {@code epoch}, and finds no quorum. */
+    void reportCutOff(long epoch) {
+        for (NodeId member : members.members()) {
+            if (!member.equals(transport.self())) {
+                transport.send(member, CUT_OFF, Unpooled.copyLong(epoch));
+            }
+        }
+    }
+
+    /** Returns whether a member's {@linkplain #reportCutOff report} for this epoch has arrived after a point in time. */
+    boolean isCutOffAfter(NodeId member, long epoch, long nanos) {
+        CutOffReport report = cutOff.get(member);
+        return report != null && report.epoch() == epoch && report.nanos() - nanos >= 0;
     }
 
     /** Records that a member has announced the end of its epoch. */

@@ -96,6 +96,21 @@ final class LivenessTest {
     }
 
     @Test
+    void aNodeThatCanSendButNotReceiveIsLostAfterItsLease() {
+        for (int seed = 20; seed < 26; seed++) {
+            LivenessCluster watched = serving(seed);
+            int deaf = seed % 2 == 0 ? follower(watched) : leader(watched);
+            watched.cluster.nodes().forEach(from -> watched.cluster.network().silence(from.id(), TestCluster.id(deaf)));
+
+            assertTrue(watched.within(SECOND.multipliedBy(5), () -> !up(watched, deaf % 3 + 1, deaf)), "seed " + seed);
+
+            assertFalse(watched.at(deaf).liveness().serving());
+            watched.cluster.network().heal();
+            assertTrue(watched.within(SECOND.multipliedBy(5), watched::allServe), "seed " + seed);
+        }
+    }
+
+    @Test
     void aNodeThatShutsDownIsLostImmediately() {
         LivenessCluster watched = serving(41);
         int leaver = follower(watched);
@@ -255,19 +270,29 @@ final class LivenessTest {
     void aSlowFollowerDelaysOnlyTheCallersThatNeedIt() {
         LivenessCluster watched = serving(7);
         LivenessCluster.Process process = watched.at(leader(watched));
-        NodeId slow = TestCluster.id(follower(watched));
-        watched.cluster.network().slow(slow, Duration.ofMillis(200));
-        for (int i = 0; i < 3; i++) {
-            assertTrue(waitMillis(watched, process, false) > 250, "a few late entries are awaited");
-        }
-        assertTrue(waitMillis(watched, process, false) < 100);
-        assertTrue(waitMillis(watched, process, true) > 250);
+        LivenessCluster.Process slow = watched.at(follower(watched));
 
-        watched.cluster.network().slow(slow, Duration.ZERO);
+        for (int i = 0; i < 3; i++) {
+            assertTrue(waitMillisBehind(slow, watched, process, false) > 250, "a few late entries are awaited");
+        }
+        assertTrue(waitMillisBehind(slow, watched, process, false) < 100);
+        assertTrue(waitMillisBehind(slow, watched, process, true) > 250);
+
         waitMillis(watched, process, false);
-        watched.cluster.timers().advance(SECOND);
-        watched.cluster.network().slow(slow, Duration.ofMillis(200));
-        assertTrue(waitMillis(watched, process, false) > 250, "a member that has recovered is awaited again");
+        assertTrue(
+                waitMillisBehind(slow, watched, process, false) > 250, "a member that has recovered is awaited again");
+        assertTrue(watched.allServe());
+    }
+
+    /** Like {@link #waitMillis}, while a member applies the entry 400 ms late. That member keeps its lease. */
+    private static long waitMillisBehind(
+            LivenessCluster.Process slow,
+            LivenessCluster watched,
+            LivenessCluster.Process process,
+            boolean evenIfSlow) {
+        watched.cluster.timers().after(SECOND, slow.node().process()::freeze);
+        watched.cluster.timers().after(SECOND.plusMillis(400), slow.node().process()::thaw);
+        return waitMillis(watched, process, evenIfSlow);
     }
 
     /** Two nodes must never serve one JID, although a partitioned node may use it until its lease expires. */
@@ -355,8 +380,12 @@ final class LivenessTest {
 
     private static void disturb(LivenessCluster watched, Random random) {
         int number = 1 + random.nextInt(3);
-        switch (random.nextInt(4)) {
+        switch (random.nextInt(5)) {
             case 0 -> watched.kill(number);
+            case 4 ->
+                watched.cluster
+                        .nodes()
+                        .forEach(from -> watched.cluster.network().silence(from.id(), TestCluster.id(number)));
             case 1 -> watched.at(number).node().process().freeze();
             case 2 ->
                 watched.cluster
