@@ -114,6 +114,12 @@ public interface NodeBus {
     }
 
     /**
+     * Declares that received frames may be passed to this event loop. Their senders then keep them until it has run its tasks, even
+     * if it has never sent a frame. Thread-safe.
+     */
+    default void addLoop(EventExecutor loop) {}
+
+    /**
      * Makes other nodes keep the frames that this node receives until {@code processable} completes, because their
      * effects cannot be replicated before that. The senders get these frames back if this node is lost. Thread-safe.
      */

@@ -292,8 +292,16 @@ public final class PeerTransportNodeBus implements NodeBus {
         return verdict;
     }
 
+    @Override
+    public void addLoop(EventExecutor loop) {
+        senderOf(loop);
+    }
+
     private EventLoopFrameSender sender() {
-        EventExecutor loop = transport.loop();
+        return senderOf(transport.loop());
+    }
+
+    private EventLoopFrameSender senderOf(EventExecutor loop) {
         EventLoopFrameSender known = senders.get(loop);
         return known != null ? known : senders.computeIfAbsent(loop, this::fresh);
     }

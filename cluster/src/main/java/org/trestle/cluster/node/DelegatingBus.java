@@ -75,6 +75,14 @@ final class DelegatingBus implements NodeBus {
     }
 
     @Override
+    public void addLoop(EventExecutor loop) {
+        NodeBus bus = current;
+        if (bus != null) {
+            bus.addLoop(loop);
+        }
+    }
+
+    @Override
     public boolean holdUntilServing(ByteBuf frame) {
         NodeBus bus = current;
         if (bus == null) {

@@ -463,6 +463,18 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void aFrameIsKeptWhileALoopOfItsReceiverIsStuckBeforeItsFirstFrame() {
+        RecordingLoop stuck = new RecordingLoop();
+        stuck.isIdle = false;
+        b.bus.addLoop(stuck);
+        a.bus.send(B, number(0));
+        pass(1_000);
+        members.ended.add(20L);
+        pass(100);
+        assertEquals(List.of(0), a.acknowledged);
+    }
+
+    @Test
     void oldFramesThatWereNotForwardedAreReturned() {
         new End(C);
         network.cut(B, C);

@@ -66,6 +66,35 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
+    void aStanzaIsNotAcknowledgedWhileItWaitsForAStuckLoopWhoseFirstSessionIsArriving() throws Exception {
+        TestCluster.Node next = cluster.node(2);
+        Peer carol = next.client("carol", "c");
+        enabled(carol);
+        String id = enabled(bob);
+        Peer connection = newConnection();
+        assertFalse(List.of(carol.loop, bob.loop).contains(connection.loop));
+        cluster.log().stall(next.id);
+        bob.resuming(next, connection, id, 0);
+        awaitSubmitted(next);
+        CompletableFuture<Void> continues = new CompletableFuture<>();
+        TestEventLoops.block(connection.loop, continues);
+        CompletableFuture<Integer> acknowledged;
+        try {
+            cluster.log().release(next.id);
+            cluster.settle();
+
+            chat(carol, bob.jid.toString(), "<body>early</body><no-store xmlns='urn:xmpp:hints'/>");
+            acknowledged = carol.safe();
+            cluster.settle();
+
+            assertFalse(acknowledged.isDone());
+        } finally {
+            continues.complete(null);
+        }
+        assertEquals(1, await(acknowledged));
+    }
+
+    @Test
     void theSendersKeepTheirFramesBeyondTheTimeoutOfAMove() throws Exception {
         String id = enabled(bob);
         TestCluster.Node next = cluster.node(2);

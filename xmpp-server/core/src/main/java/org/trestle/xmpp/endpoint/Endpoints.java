@@ -47,6 +47,8 @@ public final class Endpoints {
 
     /** Registers an endpoint. Must be called before its ID appears in the directory. */
     public void add(Endpoint endpoint) {
+        // Stanzas can be queued on the loop from now on, so barriers must cover it even if it is stuck.
+        addLoop(endpoint.loop());
         byId.put(endpoint.id(), endpoint);
         if (endpoint.audience().startsWith(Endpoint.COMPONENT_AUDIENCE)) {
             components.add(endpoint);
@@ -73,7 +75,7 @@ public final class Endpoints {
         }
     }
 
-    /** Adds to {@link #loops} an event loop that has no endpoints but sends stanzas to other nodes, as federation's does. */
+    /** Adds an event loop to {@link #loops}. Federation's loop has no endpoints, but sends stanzas to other nodes too. */
     public void addLoop(EventLoop loop) {
         byLoop.computeIfAbsent(loop, first -> new HashSet<>());
     }

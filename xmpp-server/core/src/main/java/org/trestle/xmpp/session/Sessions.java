@@ -134,6 +134,7 @@ public final class Sessions implements AutoCloseable {
      * exists.
      */
     public void register(ClientSession session) {
+        cluster.bus().addLoop(session.loop());
         endpoints.add(session);
         count.incrementAndGet();
         admission.opened(session);
