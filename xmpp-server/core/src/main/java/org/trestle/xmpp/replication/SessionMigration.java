@@ -254,7 +254,8 @@ final class SessionMigration implements RemoteResumption {
         if (waits) {
             management.expectResumption(stream);
         }
-        if (!isJournalComplete(session, replica)) {
+        // If the session has moved on, the later messages in the log are those of its next node.
+        if (!isJournalComplete(session, replica) && !session.isSuperseded()) {
             LOG.info(
                     "session={} ended: its previous node had continued without a standby, and then failed",
                     session.address().bareJid());
