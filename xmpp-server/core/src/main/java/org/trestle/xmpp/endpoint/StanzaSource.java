@@ -26,4 +26,12 @@ public interface StanzaSource {
     default @Nullable Principal principal() {
         return null;
     }
+
+    /**
+     * Returns whether the sender's session has ended, and its login or account has been revoked. Its waiting stanzas are then
+     * discarded. Must be called on that session's event loop, if it has one.
+     */
+    default boolean isRevoked() {
+        return false;
+    }
 }

@@ -61,6 +61,7 @@ final class ReplicaStore implements SessionReplicas {
     private final FailoverRouting router;
     private final Timers timers;
     private final StreamManagementLimits limits;
+    private final JidPriorityClassifier priorities;
     private final BoundedSessionReplicaMap replicas;
     private final ExpectedReplicas expected;
     private final ReplicaRecovery recovery;
@@ -123,6 +124,7 @@ final class ReplicaStore implements SessionReplicas {
         this.router = router;
         this.timers = timers;
         this.limits = limits;
+        this.priorities = priorities;
         this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
         this.handovers = new HandoverStates(cluster, router, timers, budget.limit());
@@ -241,6 +243,7 @@ final class ReplicaStore implements SessionReplicas {
 
     private void applySnapshot(NodeId from, String session, SessionReplica snapshot) {
         SessionReplica previous = replicas.get(session);
+        snapshot.recordAccount(cluster.tables());
         replicas.put(session, snapshot);
         sources.put(session, from);
         // The previous node may have sent this snapshot just before it applied the move, for example in a rebalance.
@@ -556,6 +559,7 @@ final class ReplicaStore implements SessionReplicas {
                 .exceptionally(failure -> replica)
                 .thenAccept(complete -> cluster.bus().loop().execute(() -> {
                     synchronized (complete) {
+                        complete.routeOwed(router, session, cluster.tables(), priorities);
                         complete.rerouteUnacknowledged(router, session, timers.now());
                     }
                 }));
@@ -631,6 +635,7 @@ final class ReplicaStore implements SessionReplicas {
     private void removeUnused() {
         Set<SessionReplica> found = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
         Map<SessionReplica, Binding> departed = new LinkedHashMap<>();
+        Map<SessionReplica, String> owing = new LinkedHashMap<>();
         Map<NodeId, Boolean> elsewhere = new HashMap<>();
         if (cluster.hasValidLease()) {
             replicas.removeIf((session, replica) -> {
@@ -642,6 +647,8 @@ final class ReplicaStore implements SessionReplicas {
                 if (isUnused && !unused.contains(replica)) {
                     if (binding != null && departures.containsKey(session)) {
                         departed.put(replica, binding);
+                    } else if (binding == null && replica.hasOwed()) {
+                        owing.put(replica, session);
                     } else {
                         found.add(replica);
                     }
@@ -656,7 +663,20 @@ final class ReplicaStore implements SessionReplicas {
                 found.add(replica);
             }
         }));
+        owing.forEach((replica, session) -> mayStillOwe(session).thenAccept(owes -> {
+            if (!owes) {
+                found.add(replica);
+            }
+        }));
         unused = found;
+    }
+
+    /** The owed stanzas of an ended session can wait for a component for any time, and its node may fail meanwhile. */
+    private CompletionStage<Boolean> mayStillOwe(String session) {
+        NodeId node = ended.get(session);
+        return node == null
+                ? CompletableFuture.completedFuture(false)
+                : SessionReplicator.queuesStanzasOf(cluster, node, session).exceptionally(unanswered -> true);
     }
 
     void close() {

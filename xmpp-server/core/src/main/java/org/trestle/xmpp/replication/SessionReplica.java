@@ -17,6 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
@@ -26,9 +30,13 @@ import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.session.EndedSender;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.session.SessionAttributes;
+import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.sm.UnacknowledgedQueue;
 
 /**
@@ -108,6 +116,7 @@ final class SessionReplica {
     private long presentBytes;
     private DuplicateFilter duplicateFilter;
     private @Nullable SessionJournal journal;
+    private @Nullable Row accountRow;
     private final Set<PresenceSender> present = new LinkedHashSet<>(0);
 
     /** The latest presence of each sender that waits for an inactive client. It follows the unacknowledged stanzas. */
@@ -629,12 +638,32 @@ final class SessionReplica {
         }
     }
 
-    /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5), and those that are owed. */
+    /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
     void rerouteUnacknowledged(FailoverRouting router, String session, Instant now) {
-        replayJournal().forEachOwedAfter(handled, (routed, number) -> router.routeOwed(routed, session, number));
         for (UnacknowledgedQueue.SentStanza sent : unacknowledged()) {
             router.rerouteUnacknowledged(
                     sent.stanza(), sent.copy(), sent.isFromLog() ? now : sent.at(), sent.position(), session);
+        }
+    }
+
+    boolean hasOwed() {
+        return journal instanceof ReplayJournal stanzas && stanzas.hasOwed();
+    }
+
+    /** Records the present row of the session's account, by which {@link #routeOwed} recognizes a later deletion. */
+    void recordAccount(Tables tables) {
+        accountRow = tables.get(Sessions.ACCOUNTS, address.split("/", 2)[0]);
+    }
+
+    /** Routes the owed stanzas of a session that has ended. */
+    void routeOwed(FailoverRouting router, String session, Tables tables, JidPriorityClassifier priorities) {
+        if (hasOwed() && Jid.parse(address) instanceof FullJid jid) {
+            SessionAttributes attributes = new SessionAttributes();
+            attributes.putEntries(state().attributes());
+            EndedSender sender =
+                    EndedSender.ofReplica(tables, priorities.principal(jid), jid, session, attributes, accountRow);
+            replayJournal()
+                    .forEachOwedAfter(handled, (routed, number) -> router.routeOwed(routed, sender, session, number));
         }
     }
 

@@ -52,6 +52,7 @@ import org.trestle.xmpp.sm.StreamManagementReplication;
 public final class SessionReplicator implements NodeReplicationStatus, AutoCloseable {
     private static final String FETCH_SUBJECT = "session-copy";
     private static final String HOSTS_SUBJECT = "session-has";
+    private static final String QUEUES_SUBJECT = "session-queued";
     private static final int MAX_FETCH_ATTEMPTS = 4;
 
     /**
@@ -123,6 +124,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 new StandbyBalancer(cluster, timers)::close);
 
         cluster.rpc().register(FETCH_SUBJECT, move -> store.handovers().fetch(text(move)));
+        cluster.rpc().register(QUEUES_SUBJECT, session -> findQueuedStanza(text(session)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
             if (!cluster.hasValidLease()) {
                 // Fail the request, so that the session does not move while this node has no valid lease. This node may
@@ -641,6 +643,25 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return cluster.rpc()
                 .call(node, HOSTS_SUBJECT, session.getBytes(StandardCharsets.UTF_8))
                 .thenApply(answer -> answer.length == 1 && answer[0] == 1);
+    }
+
+    /** Asks a node whether a stanza of the session waits there for a component. Only sessions with a replayed journal need that. */
+    static CompletionStage<Boolean> queuesStanzasOf(Cluster cluster, NodeId node, String session) {
+        return cluster.rpc()
+                .call(node, QUEUES_SUBJECT, session.getBytes(StandardCharsets.UTF_8))
+                .thenApply(answer -> answer.length == 1 && answer[0] == 1);
+    }
+
+    private CompletionStage<byte[]> findQueuedStanza(String session) {
+        AtomicBoolean isFound = new AtomicBoolean();
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        forAllLoops(
+                (batcher, done) -> batcher.loop().execute(() -> {
+                    router.forEachWaitingForComponent(session, (stanza, number) -> isFound.set(true));
+                    done.run();
+                }),
+                () -> answer.complete(new byte[] {(byte) (isFound.get() ? 1 : 0)}));
+        return answer;
     }
 
     boolean isClosed() {

@@ -229,9 +229,12 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     /** The waiting stanzas of a closed session are still handled, unless it has lost its right to send them. */
     private boolean mayHandleWaitingStanzas() {
-        return !discardsWaitingStanzas
-                && !willResend()
-                && !(isClosed() && (login.hasAccountEnded() || login.isRevoked()));
+        return !discardsWaitingStanzas && !willResend() && !isRevoked();
+    }
+
+    @Override
+    public boolean isRevoked() {
+        return isClosed() && (login.hasAccountEnded() || login.isRevoked());
     }
 
     /** Returns whether the stanza being handled is replayed or resent, and an error for it has been sent to the client already. */

@@ -46,7 +46,7 @@ public interface FailoverRouting {
     void forEachWaitingForComponent(String sequenceId, ObjIntConsumer<Stanza> consumer);
 
     /** Routes a stanza again that an ended session was told is handled, and that may not have reached its component. */
-    void routeOwed(Stanza routed, String session, int number);
+    void routeOwed(Stanza routed, EndedSender sender, String session, int number);
 
     /** Returns the sessions for whose failover this node buffers stanzas. Thread-safe. */
     List<Binding> bufferedRecipients();

@@ -23,6 +23,7 @@ import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.EndedSender;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.StreamManagementOperations;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
@@ -588,7 +589,8 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             // node.
             journal.forEachOwedAfter(
                     session.isSuperseded() ? inbound.safe() : inbound.handled(),
-                    (routed, number) -> shared.failover().routeOwed(routed, session.id(), number));
+                    (routed, number) ->
+                            shared.failover().routeOwed(routed, EndedSender.of(session), session.id(), number));
         }
         if (hasOwed || left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
             replication.stopAfterRerouting(() -> reroute(left));

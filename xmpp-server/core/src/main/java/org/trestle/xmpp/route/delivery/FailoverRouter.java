@@ -23,6 +23,7 @@ import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.EndedSender;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceSender;
 
@@ -98,8 +99,10 @@ public final class FailoverRouter implements FailoverRouting {
     }
 
     @Override
-    public void routeOwed(Stanza routed, String session, int number) {
-        rerouter.reroute(new Envelope(routed, null, 1, session, number), "");
+    public void routeOwed(Stanza routed, EndedSender sender, String session, int number) {
+        if (!sender.isRevoked()) {
+            rerouter.reroute(new Envelope(routed, sender, 1, session, number, true, null), "");
+        }
     }
 
     @Override
