@@ -80,6 +80,13 @@ final class ComponentQueue {
                     && envelope.source() instanceof Endpoint sender
                     && sender.willResend();
         }
+
+        /** Presence is exempt, because the component must learn that its sender has left. */
+        boolean isRevoked() {
+            return envelope.source() != null
+                    && envelope.source().isRevoked()
+                    && !(envelope.stanza() instanceof Presence);
+        }
     }
 
     private final String domain;
@@ -164,7 +171,7 @@ final class ComponentQueue {
     /** Sends, returns or discards the oldest unsent stanza. Returns false if it has to wait. */
     private boolean handleNext() {
         Entry next = unsent.element();
-        if (next.willBeResent()) {
+        if (next.willBeResent() || next.isRevoked()) {
             services.requests.onLeftToSender(next.envelope);
             release(unsent.remove());
             return true;
