@@ -169,6 +169,53 @@ final class JournalReplayTest extends ArchiveFixture {
         cluster.node(1).component("cb1").expectMessage("owed");
     }
 
+    /** The client resends nothing, so the copies that its previous node has queued must not arrive behind its later stanzas. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLaterStanzasOfAMovedSenderDoNotOvertakeThoseThatItsPreviousNodeHasQueued(boolean isForBridge)
+            throws Exception {
+        String id = resumable();
+        String bobs = enabled(bob);
+        if (isForBridge) {
+            cluster.node(1).component("cb1").breakConnection();
+        } else {
+            home().secondAcks =
+                    new CompletableFuture<>(); // The first node queues stanzas for Bob until his move has settled.
+            bob = resumed(bob, 2, bobs, 0, 0);
+        }
+        Jid to = isForBridge ? BRIDGE : bob.jid;
+        direct(alice, to, "1");
+        direct(alice, to, "2");
+        cluster.settle();
+        assertNull(bob.next());
+
+        direct(resumed(alice, 2, id, 0, 2), to, "3");
+        cluster.settle();
+        home().secondAcks.complete(null);
+        Peer recipient = isForBridge ? cluster.node(1).connector("cb1", "link", false) : bob;
+        pass(1_000);
+
+        assertEquals("123", recipient.expectBody() + recipient.expectBody() + recipient.expectBody());
+        assertNull(recipient.next());
+    }
+
+    @Test
+    void aReplayWaitsUntilTheNewStandbyHasTheSession() throws Exception {
+        String id = resumable();
+        cutOffFromStandby();
+        direct(alice, bob.jid, "handed over");
+        cluster.settle();
+        cluster.node(1).standbyAcksBlocked = true;
+
+        CompletableFuture<ResumeResult> resumption = alice.resuming(cluster.node(1), newStream(), id, 0);
+        cluster.settle();
+        assertNull(bob.next());
+        assertFalse(resumption.isDone());
+
+        loseNode(2);
+        bob.expectMessage("handed over");
+    }
+
     @Test
     void aStanzaThatWasNotCountedEndsWithItsSession() throws Exception {
         writeToAbsentBridge();
