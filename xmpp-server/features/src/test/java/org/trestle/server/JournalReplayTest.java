@@ -200,6 +200,31 @@ final class JournalReplayTest extends ArchiveFixture {
     }
 
     @Test
+    void aCopyForAMovingDeviceIsNotOvertakenAfterItsSenderHasMoved() throws Exception {
+        String id = resumable();
+        Peer tablet = device(bob, 1, "tablet", 0, true);
+        String tablets = enabled(tablet);
+        // The first node cannot settle the tablet's move while one of its commits is pending.
+        home().secondAcks = new CompletableFuture<>();
+        tablet = resumed(tablet, 2, tablets, 0, 0);
+        tablet.drained();
+        cluster.log().stall(home().id);
+        home().accounts.admin(BOB, true);
+        home().secondAcks.complete(null);
+        String hint = "<no-permanent-store xmlns='urn:xmpp:hints'/>";
+        chat(alice, bob.jid.toString(), "<body>first</body>" + hint);
+        bob.expectMessage("first");
+
+        chat(resumed(alice, 1, id, 0, 1), bob.jid.toString(), "<body>second</body>" + hint);
+        cluster.settle();
+        cluster.log().release(home().id);
+
+        assertTrue(tablet.expect().content().xml().contains("first"));
+        assertTrue(tablet.expect().content().xml().contains("second"));
+        tablet.expectNothing();
+    }
+
+    @Test
     void aReplayWaitsUntilTheNewStandbyHasTheSession() throws Exception {
         String id = resumable();
         cutOffFromStandby();

@@ -28,7 +28,8 @@ public interface FailoverRouting {
 
     /**
      * Returns a stage that completes when the stanzas that this node buffers for a failover, and that have this sequence
-     * ID, have reached their recipients' nodes. Returns null if there are none. Copies do not count. Thread-safe.
+     * ID, have reached their recipients' nodes. Returns null if there are none. Copies for a session that waits on its standby do not count.
+     * Thread-safe.
      *
      * @param upToNumber stanzas up to this sequence number count too while a component's node has not confirmed them
      */

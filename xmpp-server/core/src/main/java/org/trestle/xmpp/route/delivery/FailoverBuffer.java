@@ -199,7 +199,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                         .add(queue);
             }
         }
-        String sequenceId = awaitingSequenceOf(recipient, envelope);
+        String sequenceId = awaitingSequenceOf(to, recipient, envelope);
         if (!sequenceId.isEmpty() && queue.sequenceIds.add(sequenceId)) {
             CompletableFuture<Void> all = unforwarded.merge(sequenceId, queue.forwarded, CompletableFuture::allOf);
             all.thenRun(() -> unforwarded.remove(sequenceId, all));
@@ -223,16 +223,16 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     }
 
     /**
-     * Returns the sequence whose acknowledgement must wait for a buffered stanza, or an empty string. Copies do not count, except for
-     * unavailable presence: nothing else would end the directed presence of a session that continues.
+     * Returns the sequence whose acknowledgement must wait for a buffered stanza, or an empty string. A copy for a session that waits
+     * on its standby does not count, except for unavailable presence: nothing else would end the directed presence of a session that continues.
      */
-    private static String awaitingSequenceOf(RecipientSelectionMode recipient, Envelope envelope) {
+    private static String awaitingSequenceOf(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
         if (envelope.stanza() instanceof Presence presence
                 && presence.type() == Presence.Type.UNAVAILABLE
                 && envelope.source() instanceof ClientSession sender) {
             return sender.id();
         }
-        return recipient == RecipientSelectionMode.EACH ? "" : envelope.sequenceId();
+        return recipient == RecipientSelectionMode.EACH && to.waiting() ? "" : envelope.sequenceId();
     }
 
     /** Ends a session that would miss a stanza unnoticed, as a full queue does on its node. Its client logs in again. */
