@@ -70,6 +70,20 @@ final class OwedStanzasTest extends SmallMemoryCluster {
     }
 
     @Test
+    void aNodeThatRegainsItsQuorumStillDeliversThem() throws Exception {
+        bridge.breakConnection();
+        owe(1, "owed").closeStream();
+        cluster.node(0).serve(false);
+        cluster.timers.advance(Duration.ofMillis(200));
+
+        cluster.node(0).recover();
+
+        Peer next = reconnectBridge();
+        next.expectMessage("owed");
+        assertNull(next.next());
+    }
+
+    @Test
     void theStandbyKeepsThemForAsLongAsTheyWait() throws Exception {
         bridge.blockWrites();
         owe(1, "owed").closeStream();

@@ -109,6 +109,8 @@ public final class SessionLifecycle {
     /** Whether another node was ever asked to adopt this session. */
     private boolean offered;
 
+    private boolean hasEndedHere;
+
     SessionLifecycle(ClientSession session, Sessions sessions, Phase initial) {
         this.session = session;
         this.sessions = sessions;
@@ -344,8 +346,14 @@ public final class SessionLifecycle {
         });
     }
 
+    /** Returns whether the session has ended while this node served it, so that no node continues it. Runs on its event loop. */
+    public boolean hasEndedHere() {
+        return hasEndedHere;
+    }
+
     /** Called once, when the session has been closed for any reason. */
     void onClosed() {
+        hasEndedHere = !isSuperseded();
         if (session.isRestoring()) {
             session.runLater(this::establish); // Run the tasks that are waiting for the session to be restored.
         }

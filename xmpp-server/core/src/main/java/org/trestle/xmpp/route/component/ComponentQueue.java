@@ -30,6 +30,7 @@ import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.component.ComponentTransfers.Transfer;
 import org.trestle.xmpp.route.delivery.OpenRequestTracker;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
+import org.trestle.xmpp.session.ClientSession;
 
 /**
  * The stanzas of one event loop for one component, from their arrival until a connection of the component confirms them. The
@@ -78,7 +79,15 @@ final class ComponentQueue {
         boolean willBeResent() {
             return (envelope.sequenceNumber() != 0 || envelope.stanza() instanceof Presence)
                     && envelope.source() instanceof Endpoint sender
-                    && sender.willResend();
+                    && sender.willResend()
+                    && !mayBeOwed();
+        }
+
+        /** An ended session has no next node, and its standby does nothing if this node regains its quorum in time. */
+        private boolean mayBeOwed() {
+            return !(envelope.stanza() instanceof Presence)
+                    && envelope.source() instanceof ClientSession session
+                    && session.lifecycle().hasEndedHere();
         }
 
         /** Presence is exempt, because the component must learn that its sender has left. */
