@@ -20,6 +20,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jivesoftware.smack.filter.MessageWithBodiesFilter;
 import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.StanzaBuilder;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.jid.parts.Resourcepart;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.deploy.LineSender.Library;
 import org.trestle.deploy.LineSender.Server;
 import org.trestle.deploy.bench.ServerProcess;
@@ -39,7 +41,7 @@ import org.trestle.deploy.bench.ServerProcess;
 /**
  * Checks the delivery guarantee with unmodified client libraries. Each sends a batch and exits, to Prosody and to three nodes with the
  * default timeouts. Those that resume then chat through a drain, a kill and a power loss of their node, and one floods a room during
- * the kill. {@code -Dtrestle.golden=write} puts the results into the manual.
+ * the kill. Another test lets them chat through a rolling upgrade. {@code -Dtrestle.golden=write} puts the results into the manual.
  */
 @Tag("system")
 @Tag("alone")
@@ -82,7 +84,7 @@ final class ClientLibrariesIT {
         Programs.need("prosody", "prosodyctl", "openssl", "nft");
         LineSender.prepare(directory);
         sendBatchesToProsody();
-        startCluster();
+        startCluster(NodeProcess.DISTRIBUTION);
         sendBatchesToCluster();
 
         echoes = true;
@@ -95,6 +97,63 @@ final class ClientLibrariesIT {
         cluster.awaitHealthy();
         chatThrough("power", this::cutPower);
         publish();
+    }
+
+    /**
+     * The sessions begin with the last release, whose node gets an upgraded standby. They then move to that node, and the feature
+     * level rises while they chat.
+     */
+    @Test
+    @Timeout(900)
+    void aRollingUpgradeFromTheLastReleaseKeepsEverySession() throws Throwable {
+        LineSender.prepare(directory);
+        startCluster(ReleasedBuild.LAST.distribution());
+        echoes = true;
+        List<LineSender> senders = startResumingSenders("upgrade");
+
+        chatDuring(senders, () -> {
+            upgrade(cluster.node(2));
+            upgrade(cluster.node(1));
+            awaitResumptions(senders);
+        });
+        // The recipient cannot resume, so it changes its node while no message is in flight.
+        senders.forEach(sender -> awaitLast(sender, "returned", () -> sender.numbers("received")));
+        reader.close();
+        reader = closing.add(listen(Server.of(cluster.node(1))));
+        chatDuring(senders, () -> {
+            upgrade(cluster.node(3));
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> cluster.status(cluster.node(2)),
+                    () -> cluster.status(cluster.node(2)).contains("Feature level: " + Cluster.CURRENT_LEVEL + "\n"));
+        });
+
+        for (LineSender sender : senders) {
+            awaitLast(sender, "returned", () -> sender.numbers("received"));
+            List<Integer> arrived = arrived(sender);
+            System.out.printf(
+                    "measured: %s: %d of %d, %d repeated%n",
+                    sender.library.title,
+                    arrived.stream().distinct().count(),
+                    sender.sent(),
+                    arrived.size() - arrived.stream().distinct().count());
+            assertEquals(1, sender.logins(), sender::toString);
+            assertEquals(arrived, sender.numbers("received"), sender::toString);
+            // The last release recognizes resent stanzas only in their order, so its drain repeats those of aioxmpp.
+            List<Integer> counted = sender.library.keepsOrder()
+                    ? arrived
+                    : arrived.stream().distinct().toList();
+            assertComplete(sender, "sent", () -> counted);
+        }
+    }
+
+    private void upgrade(NodeProcess node) throws Exception {
+        RestartTraffic.drain(node);
+        node.stop();
+        node.useDistribution(NodeProcess.DISTRIBUTION);
+        node.start();
+        node.awaitConsole();
+        cluster.awaitHealthy();
     }
 
     private void sendBatchesToProsody() throws Exception {
@@ -161,10 +220,11 @@ final class ClientLibrariesIT {
         prosody.awaitPort(new InetSocketAddress(server.host(), server.clientPort()));
     }
 
-    private void startCluster() throws Exception {
+    private void startCluster(Path distribution) throws Exception {
         network = closing.add(Namespaces.open());
         cluster = closing.add(
                 TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+        cluster.nodes().forEach(node -> node.useDistribution(distribution));
         cluster.form();
         cluster.addUser("reader", LineSender.PASSWORD);
         reader = closing.add(listen(Server.of(cluster.node(3))));
@@ -251,31 +311,49 @@ final class ClientLibrariesIT {
     }
 
     private void chatThrough(String name, Executable fault) throws Throwable {
-        List<LineSender> senders = new ArrayList<>();
-        for (Library library : Library.values()) {
-            if (library.resumes()) {
-                LineSender sender = start(name, library, READER, 1, 2);
-                awaitFirstMessage(sender);
-                senders.add(sender);
-            } else {
-                cells.get(library).add("Does not resume");
-            }
-        }
-        Future<?> chat = traffic.scheduleWithFixedDelay(
-                () -> senders.forEach(sender -> sender.send(1)), 0, SEND_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-        senders.forEach(sender -> awaitArrivals(sender, MESSAGES_AROUND_FAULT));
-        fault.execute();
-        Await.untilTrue(
-                Await.TIMEOUT,
-                () -> "all resume: " + senders,
-                () -> senders.stream().allMatch(LineSender::hasResumed));
-        chat.cancel(false);
-        traffic.submit(() -> senders.forEach(sender -> sender.send(MESSAGES_AROUND_FAULT)))
-                .get();
+        List<LineSender> senders = startResumingSenders(name);
+        Stream.of(Library.values())
+                .filter(library -> !library.resumes())
+                .forEach(library -> cells.get(library).add("Does not resume"));
+
+        chatDuring(senders, () -> {
+            fault.execute();
+            awaitResumptions(senders);
+        });
+
         for (LineSender sender : senders) {
             assertBothDirections(sender);
             record(sender.library, arrived(sender).size(), sender.sent());
         }
+    }
+
+    private List<LineSender> startResumingSenders(String phase) throws Exception {
+        List<LineSender> senders = new ArrayList<>();
+        for (Library library : Library.values()) {
+            if (library.resumes()) {
+                LineSender sender = start(phase, library, READER, 1, 2);
+                awaitFirstMessage(sender);
+                senders.add(sender);
+            }
+        }
+        return senders;
+    }
+
+    private void chatDuring(List<LineSender> senders, Executable event) throws Throwable {
+        Future<?> chat = traffic.scheduleWithFixedDelay(
+                () -> senders.forEach(sender -> sender.send(1)), 0, SEND_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        senders.forEach(sender -> awaitArrivals(sender, MESSAGES_AROUND_FAULT));
+        event.execute();
+        chat.cancel(false);
+        traffic.submit(() -> senders.forEach(sender -> sender.send(MESSAGES_AROUND_FAULT)))
+                .get();
+    }
+
+    private static void awaitResumptions(List<LineSender> senders) {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "all resume: " + senders,
+                () -> senders.stream().allMatch(LineSender::hasResumed));
     }
 
     private void assertBothDirections(LineSender sender) throws Exception {
@@ -287,9 +365,7 @@ final class ClientLibrariesIT {
 
     /** Every message arrives once and in order. Only one that was neither acknowledged nor resent may be missing. */
     private static void assertComplete(LineSender sender, String direction, Supplier<List<Integer>> numbers) {
-        Supplier<String> what = () ->
-                numbers.get().size() + " of " + sender.sent() + " " + direction + " messages have arrived: " + sender;
-        Await.untilTrue(Await.TIMEOUT, what, () -> numbers.get().contains(sender.sent() - 1));
+        awaitLast(sender, direction, numbers);
         List<Integer> actual = sender.library.keepsOrder()
                 ? numbers.get()
                 : numbers.get().stream().sorted().toList();
@@ -300,7 +376,15 @@ final class ClientLibrariesIT {
                         .boxed()
                         .toList(),
                 actual,
-                what);
+                () -> direction + " messages of " + sender);
+    }
+
+    private static void awaitLast(LineSender sender, String direction, Supplier<List<Integer>> numbers) {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> numbers.get().size() + " of " + sender.sent() + " " + direction + " messages have arrived: "
+                        + sender,
+                () -> numbers.get().contains(sender.sent() - 1));
     }
 
     private LineSender start(String phase, Library library, String recipient, int... nodes) throws Exception {

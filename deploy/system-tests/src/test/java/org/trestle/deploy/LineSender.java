@@ -162,6 +162,11 @@ final class LineSender implements AutoCloseable {
                 .toList();
     }
 
+    /** Returns the number of sessions that the program has begun. */
+    long logins() {
+        return output().stream().filter("online"::equals).count();
+    }
+
     boolean hasResumed() {
         return output().contains("resumed");
     }
