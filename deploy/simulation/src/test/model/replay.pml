@@ -16,7 +16,7 @@
  * records afterwards; that a standby derives the stanzas of the log; and that a client gets only what its replica has.
  * Omitted: continuing without a standby, and changing it; sessions that end, for which see owed.pml; several senders or recipients, and so
  * bare addresses and carbons; a replay that is routed differently; stanzas that use both paths; offline storage; presence; requests to the
- * server; components; federation; full queues; event loops; wrapping numbers; and the change of the feature level.
+ * server; components; federation; full queues; event loops; wrapping numbers; and the change of the feature level, for which see upgrade.pml.
  */
 #ifndef N
 #define N 2

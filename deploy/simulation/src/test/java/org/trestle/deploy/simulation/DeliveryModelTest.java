@@ -52,7 +52,10 @@ final class DeliveryModelTest {
         "owed.pml, EARLY_COUNT, LOST",
         "owed.pml, DISCARD_AT_END, LOST",
         "owed.pml, EARLY_DELETE, LOST",
-        "owed.pml, NO_REROUTE, LOST"
+        "owed.pml, NO_REROUTE, LOST",
+        "upgrade.pml, SWITCH_UNSETTLED=0, holds",
+        "upgrade.pml, SWITCH_UNSETTLED, REPEATED",
+        "upgrade.pml, SWITCH_BEFORE_RESENDS, REPEATED"
     })
     void spinFindsTheExpectedResult(String model, String switches, String expected) throws Exception {
         Files.copy(MODELS.resolve(model), directory.resolve(model));
