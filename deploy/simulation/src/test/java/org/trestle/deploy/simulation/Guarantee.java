@@ -1,7 +1,9 @@
 package org.trestle.deploy.simulation;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +22,7 @@ import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.runtime.StanzaCopies;
 import org.trestle.deploy.simulation.runtime.StanzaCopies.Copy;
 import org.trestle.deploy.simulation.runtime.StanzaCopies.Way;
+import org.trestle.deploy.simulation.workload.SecondDevice;
 import org.trestle.deploy.simulation.workload.Workload;
 
 /**
@@ -106,6 +109,50 @@ final class Guarantee {
                 excuses.accept(excuse);
             }
         }
+    }
+
+    /** Checks that a second device has got each chat message of its account once, and those of one sender and path in order. */
+    void checkCopies(SecondDevice device, Consumer<String> violations, Consumer<Excuse> excuses) {
+        String name = SecondDevice.nameOf(device.user());
+        Consumer<String> report = text -> violations.accept("CarbonRule: " + name + " " + text);
+        if (device.hasLoggedInAgain()) {
+            report.accept("has lost its session");
+            return;
+        }
+        Set<String> received = new HashSet<>();
+        Map<String, Stanza> latest = new HashMap<>();
+        for (SecondDevice.Arrival arrival : device.arrivals()) {
+            Stanza stanza = stanzas.get(arrival.number());
+            if (!isCopied(stanza, device)) {
+                continue;
+            }
+            Stanza newest = latest.merge(
+                    stanza.sender + " " + stanza.recipient + " " + stanza.isArchived(),
+                    stanza,
+                    (one, other) -> one.send.line() > other.send.line() ? one : other);
+            if (!received.add(stanza.number)) {
+                report.accept("got " + stanza.number + " twice");
+            } else if (newest.equals(stanza)) {
+                continue;
+            } else if (incidents.moves(name, stanza.micros(), arrival.micros()).anyMatch(incidents::isInterrupted)) {
+                excuses.accept(Excuse.ORDER_IN_INTERRUPTED_MOVE);
+            } else {
+                report.accept("got " + stanza.number + " after " + newest.number);
+            }
+        }
+        firstArrivals.keySet().stream()
+                .filter(number -> isCopied(stanzas.get(number), device) && !received.contains(number))
+                .sorted()
+                .forEach(number -> report.accept("lacks " + number));
+    }
+
+    /** The rule follows the chat among the users that resume and the connector. The guarantee for the other peers is weaker. */
+    private static boolean isCopied(Stanza stanza, SecondDevice device) {
+        List<String> ends = List.of(stanza.sender, stanza.recipient);
+        return (stanza.isArchived() || stanza.number.startsWith(Workload.UNARCHIVED))
+                && ends.contains(device.user())
+                && Collections.disjoint(
+                        ends, Set.of(Workload.ROOM, Workload.PLAIN_BRIDGE, Workload.FORGETFUL, Workload.REMOTE_USER));
     }
 
     /** Returns whether an acknowledged stanza has neither arrived nor been returned, and is worth waiting for. */
@@ -314,7 +361,8 @@ final class Guarantee {
         // A node that stops returns the stanzas of a link that no other node could claim in time.
         boolean isLateClaim = error.contains("this-server-is-stopping")
                 && (incidents.haveCommitsTimedOut() || incidents.hasStoppedDuringFailure());
-        if (error.matches(".*(cluster|quorum).*") || isLateMove || isLateClaim) {
+        boolean isRefused = error.contains("storage-is-full") && incidents.wasStoreFull();
+        if (error.matches(".*(cluster|quorum).*") || isLateMove || isLateClaim || isRefused) {
             return Excuse.FAILED_COMMIT;
         }
         if (stanza.recipient.equals(Workload.PLAIN_BRIDGE)) {

@@ -9,6 +9,7 @@ import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.simulation.Faults.Kind;
 import org.trestle.deploy.simulation.Faults.Outage;
 import org.trestle.deploy.simulation.cluster.SimCluster;
+import org.trestle.deploy.simulation.workload.Workload;
 
 /** Answers what has happened to the nodes and sessions of one run. */
 final class Incidents {
@@ -98,6 +99,11 @@ final class Incidents {
     boolean haveCommitsTimedOut() {
         return all("operator", EventType.BEGINS)
                 .anyMatch(event -> event.argument(0).equals(Kind.TIMED_OUT_COMMITS.name()));
+    }
+
+    boolean wasStoreFull() {
+        return all("operator", EventType.BEGINS)
+                .anyMatch(event -> event.argument(0).equals(Workload.FULL_STORE));
     }
 
     boolean hasStoppedDuringFailure() {

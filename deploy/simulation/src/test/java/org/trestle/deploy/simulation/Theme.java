@@ -21,7 +21,7 @@ enum Theme {
     SITE_FAILURE(Kind.OF_SITE),
     /** A whole site fails shortly before or after any fault of a single member. */
     SITE_FAILURE_DURING_FAILOVER(Kind.OF_SITE),
-    /** The node of a plain component fails or is drained. */
+    /** The node of a plain component fails or is drained, or that of an ended session which owes it stanzas. */
     BRIDGE_FAILOVER(Kind.CRASH, Kind.POWER_LOSS, Kind.POWER_LOSS, Kind.ISOLATION, Kind.PAUSE, Kind.DRAIN, Kind.UPGRADE),
     /** A node of a connector has any one fault. */
     CONNECTOR_FAILOVER(Kind.OF_ONE_NODE),
@@ -47,7 +47,7 @@ enum Theme {
             Kind.QUORUM_LOSS,
             Kind.QUORUM_LOSS,
             Kind.STUCK_THREAD),
-    /** Clients move again and again while their stanzas are in flight, and so do their recipients. */
+    /** Clients move again and again while their stanzas are in flight, and so do their recipients and second devices. Single commits fail. */
     MOVING_SENDERS(Kind.OF_ONE_NODE);
 
     static final int PERIOD = 16;

@@ -34,6 +34,7 @@ import org.trestle.deploy.simulation.runtime.SimFabric;
 import org.trestle.deploy.simulation.runtime.SimLoop;
 import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.deploy.simulation.workload.SecondDevice;
 import org.trestle.feature.federation.connect.RemoteServerDialer;
 import org.trestle.feature.federation.policy.DomainRule;
 import org.trestle.feature.federation.policy.FederationMode;
@@ -215,7 +216,8 @@ public final class SimCluster implements RemoteServerDialer {
     }
 
     private static String userOf(Binding session) {
-        return session.account().substring(0, session.account().indexOf('@'));
+        String user = session.account().substring(0, session.account().indexOf('@'));
+        return session.resource().equals(SecondDevice.RESOURCE) ? SecondDevice.nameOf(user) : user;
     }
 
     public List<Suspension> suspensions() {

@@ -43,7 +43,15 @@ public final class CallPatches {
                                     .toList())),
             result(Defect.QUEUE_SWITCHES_EARLY, "ComponentQueue", "sendNext", "isTransferTo", true),
             result(Defect.QUEUE_ACKNOWLEDGES_WAITING, "ComponentQueue", "delaysAcknowledgement", "contains", false),
+            result(Defect.OWED_REPLICA_DELETED, "ReplicaWriter", "stopAfterRerouting", "hasOwed", false),
             result(Defect.MOVE_FORGETS_DIRECTED_PRESENCE, "SessionReplicaConverter", "restore", "directed", Set.of()),
+            new Patch(
+                    Defect.NO_COMMIT_CHAIN,
+                    "CommitChain",
+                    "requiring",
+                    "of",
+                    true,
+                    (none, predecessor) -> Stream.empty()),
             new Patch(
                     Defect.FILTER_MOVES_NEWEST_BLOCK,
                     "DuplicateFilter",

@@ -28,6 +28,34 @@ public enum Defect {
     NO_LOG_COUNT("NoDuplicatesRule|GivenUpRule|ArchiveExactlyOnceRule"),
     /** Every message precedes its entry in the journal, although earlier ones are unconfirmed. */
     JOURNAL_ALWAYS_SKIPPED("SessionSurvivalRule"),
+    /** A resumption is answered before the stanzas of the journal are settled. */
+    RESUMED_BEFORE_SETTLED("No(Duplicates|Loss)Rule|GivenUpRule|ArchiveExactlyOnceRule"),
+    /** Sessions keep fingerprints as during an upgrade, and therefore depend on what their clients resend. */
+    FINGERPRINTS_INSTEAD_OF_REPLAY("NoDuplicatesRule|GivenUpRule|OrderingRule"),
+    /** The log takes a session's commits from a node that no longer serves it. */
+    NO_COMMIT_FENCE("NoDuplicatesRule|GivenUpRule|ArchiveExactlyOnceRule"),
+    /** The log takes a message whose predecessor has failed. */
+    NO_COMMIT_CHAIN("NoLossRule"),
+    /** The message after a refused one is committed before the standby has the error. */
+    NO_REFUSAL_WAIT("NoLossRule"),
+    /** A direct stanza does not wait until the other nodes have applied its sender's commits. */
+    NO_WAIT_FOR_LOG("OrderingRule"),
+    /** A commit does not wait until the other nodes have received its sender's direct stanzas. */
+    NO_WAIT_FOR_BUS("OrderingRule"),
+    /** The stanzas that a lost node has not confirmed are not sent to their recipients' next nodes. */
+    FRAMES_NOT_RESENT("NoLossRule"),
+    /** A resumption waits until an absent component has confirmed its stanzas. */
+    RESUMPTION_AWAITS_COMPONENT("ResumptionRule"),
+    /** A resumption counts a stanza that the standby does not know to be owed. */
+    OWED_NOT_REPLICATED("NoLossRule: .* from dave.* to bridge "),
+    /** The stanzas of an ended session leave their component's queue. */
+    OWED_DISCARDED_AT_END("NoLossRule: .* from dave.* to bridge "),
+    /** The replica of an ended session is deleted while its owed stanzas wait. */
+    OWED_REPLICA_DELETED("NoLossRule: .* from dave.* to bridge "),
+    /** A standby does not route the owed stanzas of an ended session whose node has failed. */
+    OWED_NOT_ROUTED("NoLossRule: .* from dave.* to bridge "),
+    /** A second device gets no copies of direct messages. */
+    NO_CARBONS("CarbonRule"),
     /** A sender's stanzas do not wait when they change between the bus and the log. */
     NO_WAIT_BETWEEN_PATHS("OrderingRule"),
     /** A direct stanza does not wait for the stanzas from the log that are queued for its recipient. */
@@ -133,7 +161,9 @@ public enum Defect {
 
     /** Returns whether the defect must already be present while the cluster is formed. */
     boolean affectsStartup() {
-        return this == STANDBY_IGNORES_SITES || this == DEFERRED_PRESENCE_NOT_REPLICATED;
+        return this == STANDBY_IGNORES_SITES
+                || this == DEFERRED_PRESENCE_NOT_REPLICATED
+                || this == FINGERPRINTS_INSTEAD_OF_REPLAY;
     }
 
     /** Returns whether a problem that the simulation reports is what this defect is expected to cause. */

@@ -15,8 +15,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.raft.HostedThreadContext;
 import org.trestle.cluster.transport.PeerException;
 import org.trestle.deploy.simulation.runtime.SimHost;
@@ -26,6 +29,8 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.route.bus.Envelope;
 
 /**
@@ -51,6 +56,8 @@ public final class Patches {
             @Nullable String neverInstanceOf) {}
 
     private static final Function<Object, @Nullable Object> NOTHING = argument -> null;
+    private static final Function<Object, @Nullable Object> COMPLETED =
+            argument -> CompletableFuture.completedFuture(null);
     private static final Function<Object, @Nullable Object> RUN_AT_ONCE = task -> {
         ((Runnable) task).run();
         return null;
@@ -64,7 +71,29 @@ public final class Patches {
     /** The processes whose commands do not reach the leader of the production engine. */
     private static final List<SimHost> LOSING_COMMANDS = new ArrayList<>();
 
+    /** The commit of an account's archived messages that fails, after {@code passing} others. */
+    private static final class CommitFailure {
+        final String account;
+        final Supplier<Throwable> cause;
+        int passing = 1;
+
+        CommitFailure(String account, Supplier<Throwable> cause) {
+            this.account = account;
+            this.cause = cause;
+        }
+    }
+
+    private static final List<CommitFailure> COMMIT_FAILURES = new ArrayList<>();
+
     private static final List<Patch> ALL = List.of(
+            new Patch(
+                    "ClientSession",
+                    "submitFenced",
+                    null,
+                    Patches::isFailingCommit,
+                    change -> CompletableFuture.failedFuture(
+                            COMMIT_FAILURES.remove(0).cause.get()),
+                    null),
             // The original includes the identity of a class, and determines the order in which a candidate asks for
             // votes.
             always(
@@ -125,6 +154,22 @@ public final class Patches {
             defect(Defect.NO_REPLAY, "ClientSession", "replay", NOTHING),
             defect(Defect.NO_LOG_COUNT, "ReplayJournal", "reconcileWithLog", journal -> true),
             defect(Defect.JOURNAL_ALWAYS_SKIPPED, "ClientSession", "mayPrecedeJournal", message -> true),
+            defect(Defect.RESUMED_BEFORE_SETTLED, "InboundAckTracker", "mayReportAll", none -> true),
+            defect(Defect.FINGERPRINTS_INSTEAD_OF_REPLAY, "SessionReplicator", "supportsReplay", none -> false),
+            defect(Defect.NO_COMMIT_FENCE, "ClusterState", "isFromOwner", write -> true),
+            defect(Defect.NO_REFUSAL_WAIT, "ClientSession$ChainHost", "afterErrorsReplicated", RUN_AT_ONCE),
+            defect(Defect.NO_WAIT_FOR_LOG, "ClusterDeliveryPaths", "awaitLogDeliveries", COMPLETED),
+            defect(Defect.NO_WAIT_FOR_BUS, "ClusterDeliveryPaths", "awaitDirectDeliveries", COMPLETED),
+            defect(Defect.FRAMES_NOT_RESENT, "Router", "handleReturned", NOTHING),
+            defect(Defect.RESUMPTION_AWAITS_COMPONENT, "ReplicaWriter", "whenPassedOn", NOTHING),
+            defect(Defect.OWED_NOT_REPLICATED, "ReplicaWriter", "replicateOwed", NOTHING),
+            defect(
+                    Defect.OWED_DISCARDED_AT_END,
+                    "ClientSession",
+                    "isRevoked",
+                    session -> ((Endpoint) session).isClosed()),
+            defect(Defect.OWED_NOT_ROUTED, "SessionReplica", "routeOwed", NOTHING),
+            defect(Defect.NO_CARBONS, "CarbonRouting", "copy", NOTHING),
             defect(Defect.NO_WAIT_BETWEEN_PATHS, "SenderStanzaSequencer", "mayStart", path -> true),
             defect(Defect.NO_WAIT_FOR_LOG_QUEUE, "RecipientDeliverySequencer", "isBehindLog", none -> false),
             defect(Defect.NO_EARLY_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
@@ -201,6 +246,21 @@ public final class Patches {
         return () -> LOSING_COMMANDS.remove(host);
     }
 
+    /** Makes the second next commit of an account's archived messages fail without effect, unless the result is run first. */
+    public static Runnable failSecondCommitOf(String account, Supplier<Throwable> cause) {
+        CommitFailure failure = new CommitFailure(account, cause);
+        COMMIT_FAILURES.add(failure);
+        return () -> COMMIT_FAILURES.remove(failure);
+    }
+
+    private static boolean isFailingCommit(Object change) {
+        Precondition.NumberReached row =
+                COMMIT_FAILURES.isEmpty() ? null : Precondition.NumberReached.after((Change) change);
+        return row != null
+                && row.key().startsWith(COMMIT_FAILURES.get(0).account + "/" + ArchiveDeduplicationTable.ACCOUNTS)
+                && COMMIT_FAILURES.get(0).passing-- == 0;
+    }
+
     private static boolean isLostCommand(Object message) {
         return message instanceof CommandRequest
                 && LOSING_COMMANDS.contains(World.current().loop().host());
@@ -243,6 +303,7 @@ public final class Patches {
     public static void reset() {
         SAVED_FRAMES.clear();
         LOSING_COMMANDS.clear();
+        COMMIT_FAILURES.clear();
         defectsEnabled = false;
         isWindowSmallest = false;
     }

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -45,6 +46,7 @@ final class Client extends StreamPeer {
     private long probeMicros;
     private int received;
     private int acknowledged;
+    private @Nullable Consumer<Element> observer;
     private ResendHabit habit = ResendHabit.UNCHANGED;
 
     private Login login = new Login("phone", " resume='true'", true);
@@ -79,6 +81,16 @@ final class Client extends StreamPeer {
 
     void adopt(ResendHabit newHabit) {
         habit = newHabit;
+    }
+
+    /** Passes the received stanzas to an observer. Their copies are then not recorded, because each one widens the excuses. */
+    void observeInsteadOfCopies(Consumer<Element> newObserver) {
+        observer = newObserver;
+    }
+
+    @Override
+    boolean recordsCopies() {
+        return observer == null;
     }
 
     Login login() {
@@ -328,6 +340,9 @@ final class Client extends StreamPeer {
 
     private void stanza(Element stanza) {
         received += counting ? 1 : 0;
+        if (observer != null) {
+            observer.accept(stanza);
+        }
         if (!"bind".equals(stanza.attribute("id"))) {
             inbox.receive(this, stanza);
         } else if ("result".equals(stanza.attribute("type"))) {

@@ -28,7 +28,7 @@ final class PresenceWorkload {
     private final List<Peer> peers;
     private final List<Client> regulars;
     private final List<Client> visitors = new ArrayList<>();
-    private final List<Client> sleepingDevices = new ArrayList<>();
+    private final List<Client> furtherDevices = new ArrayList<>();
     private final List<String> accounts;
     private final List<Runnable> changes = new ArrayList<>();
     private final @Nullable Peer component;
@@ -72,7 +72,7 @@ final class PresenceWorkload {
 
     /** Returns the peers, and those devices of the visitor that have not logged out. */
     List<Peer> everybody() {
-        return Stream.of(peers, visitors, sleepingDevices)
+        return Stream.of(peers, visitors, furtherDevices)
                 .<Peer>flatMap(List::stream)
                 .filter(peer -> !peer.isStopped())
                 .toList();
@@ -122,11 +122,15 @@ final class PresenceWorkload {
         for (String resource : List.of("tablet", "watch", "laptop")) {
             Client device = Client.unrecorded(
                     world, cluster, VISITOR, new Client.Login(resource, " resume='true'", true), null);
-            sleepingDevices.add(device);
+            furtherDevices.add(device);
             device.start();
             world.timers().advance(Duration.ofMillis(500));
             device.setActive(false);
         }
+    }
+
+    void addDevice(Client device) {
+        furtherDevices.add(device);
     }
 
     /** Lets some visitors leave after the faults, which shows whether the cluster still knows who has their presence. */

@@ -50,6 +50,11 @@ abstract class StreamPeer extends Peer {
 
     void disconnected(String reason) {}
 
+    /** Returns whether {@link StanzaCopies} learns what this peer is sent. */
+    boolean recordsCopies() {
+        return true;
+    }
+
     @Override
     final SimNode node() {
         return node;
@@ -79,7 +84,15 @@ abstract class StreamPeer extends Peer {
         SimSocket opened = open(node);
         socket = opened;
         String nodeName = node.toString();
-        opened.peer().observe(bytes -> world.copies().record(StanzaCopies.Way.WRITTEN, nodeName, bytes));
+        if (recordsCopies()) {
+            opened.peer().observe(bytes -> {
+                world.copies().record(StanzaCopies.Way.WRITTEN, nodeName, bytes);
+                if (socket != opened) {
+                    world.trace(() -> "  " + name + " never reads from " + nodeName + " "
+                            + new String(bytes, StandardCharsets.UTF_8));
+                }
+            });
+        }
         tokenizer = new Tokenizer(XmlLimits.AFTER_AUTHENTICATION);
         opened.reader(new SimSocket.Reader() {
             @Override
