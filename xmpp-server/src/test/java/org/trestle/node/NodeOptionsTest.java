@@ -2,6 +2,7 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -126,6 +127,11 @@ final class NodeOptionsTest {
                         .secretWarnings();
         assertEquals(1, warnings.size());
         assertTrue(warnings.get(0).contains("line 1: trestle.turn.users has a secret that"), warnings::toString);
+    }
+
+    @Test
+    void aHashedKeyOfCoturnDoesNotPreventTheStart() throws Exception {
+        assertNotNull(load("trestle.turn.users = [\"a:0x" + "5f".repeat(16) + "\"]"));
     }
 
     @Test
@@ -277,7 +283,6 @@ final class NodeOptionsTest {
         refuses("trestle.turn.realm = conference.example.com", "expected 1 to 12 printable octets");
         refuses("trestle.turn.realm = \"ñññññññ\"", "expected 1 to 12 printable octets");
         refuses("trestle.turn.realm = \"a\\u001bb\"", "expected 1 to 12 printable octets");
-        refuses("trestle.turn.users = [\"a:0x" + "5f".repeat(16) + "\"]", "found a key that coturn has hashed");
         refuses("trestle.turn.users = [\"a:secret\", \"a:other\"]", "trestle.turn.users (not shown), expected a list");
         refuses("trestle.turn.users = [\"" + "a".repeat(509) + ":secret\"]", "names of at most 508 octets");
         String key = "a key of a program";

@@ -1,35 +1,38 @@
 package org.trestle.server;
 
-import org.trestle.xmpp.handover.AdmissionRequestStore;
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import org.trestle.auth.callbridge.BridgeDrains;
-import java.util.concurrent.CompletableFuture;
-import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
-import org.trestle.protocol.connector.ConnectorProtocol;
-import org.trestle.protocol.jid.DomainJid;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.time.Duration;
-import org.trestle.protocol.xml.Element;
-import java.util.stream.IntStream;
-import org.trestle.protocol.stanza.Iq;
-import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.connector.LeaseRequest;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.cluster.api.Change;
 import org.trestle.feature.connector.MissingStandbyAlarms;
-import org.trestle.xmpp.pool.PoolReport;
-import org.trestle.xmpp.placement.Pools;
+import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.StanzaPosition;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.protocol.connector.StanzaPosition;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.handover.AdmissionRequestStore;
+import org.trestle.xmpp.placement.Pools;
+import org.trestle.xmpp.pool.PoolReport;
+import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** The rules of a pool that its simulation does not reach: admissions, changes of the setting, limits and refusals. */
 @Tag("slow")
@@ -38,7 +41,8 @@ final class PoolTest {
     private static final String BRIDGE = "cb1.trestle.test";
     private static final String SECRET = "secret-of-cb1";
     private static final String CALLS = "urn:trestle:calls:0";
-    private static final Element JOIN = Element.of("x", "http://jabber.org/protocol/muc").build();
+    private static final Element JOIN =
+            Element.of("x", "http://jabber.org/protocol/muc").build();
 
     private final TestCluster cluster = new TestCluster(3).withReplication();
     private final Pools pools = Pools.of(cluster.node(0), cluster.node(0).callBridges, cluster.timers);
@@ -63,18 +67,21 @@ final class PoolTest {
             List<Stanza> fresh = new ArrayList<>();
             peer.inbox.drainTo(fresh);
             received.addAll(fresh);
-            peer.space().isNonzaHandled(Element.of("received", ConnectorProtocol.NAMESPACE)
-                    .attribute("count", String.valueOf(received.size()))
-                    .build());
+            peer.space()
+                    .isNonzaHandled(Element.of("received", ConnectorProtocol.NAMESPACE)
+                            .attribute("count", String.valueOf(received.size()))
+                            .build());
             for (Stanza stanza : answers ? fresh : List.<Stanza>of()) {
                 Element admission = stanza.child("join", CALLS);
                 if (stanza instanceof Iq request && admission != null) {
                     Element call = Element.of("call", CALLS)
                             .attribute("jid", "room-" + admission.attribute("call") + "@" + BRIDGE)
                             .build();
-                    peer.send(passcode.equals(admission.attribute("passcode"))
-                            ? request.result(call)
-                            : StanzaError.of(StanzaError.Condition.NOT_AUTHORIZED).error(request));
+                    peer.send(
+                            passcode.equals(admission.attribute("passcode"))
+                                    ? request.result(call)
+                                    : StanzaError.of(StanzaError.Condition.NOT_AUTHORIZED)
+                                            .error(request));
                 } else if (stanza instanceof Presence presence) {
                     peer.send(Presence.of(presence.type(), presence.to(), presence.from()));
                 }
@@ -89,7 +96,9 @@ final class PoolTest {
         }
 
         long admissions() {
-            return received.stream().filter(each -> each.child("join", CALLS) != null).count();
+            return received.stream()
+                    .filter(each -> each.child("join", CALLS) != null)
+                    .count();
         }
 
         void stop() throws Exception {
@@ -110,16 +119,22 @@ final class PoolTest {
     @Test
     void simultaneousAdmissionsReachOneInstanceWhichAlsoGetsTheJoins() throws Exception {
         startPool("a", "b", "c");
-        List<CompletableFuture<Iq>> answers = IntStream.range(0, 9).mapToObj(i -> admit(String.valueOf(i % 3), "2468")).toList();
+        List<CompletableFuture<Iq>> answers = IntStream.range(0, 9)
+                .mapToObj(i -> admit(String.valueOf(i % 3), "2468"))
+                .toList();
         pass(1);
         answers.forEach(each -> assertEquals(Iq.Type.RESULT, each.getNow(null).type()));
-        assertEquals(List.of(3L, 3L, 3L), instances.stream().map(Instance::admissions).toList());
+        assertEquals(
+                List.of(3L, 3L, 3L),
+                instances.stream().map(Instance::admissions).toList());
 
         join(user("ann"), "room-1");
-        assertEquals(List.of("1", "1", "1"), ownerOf("room-1").received.stream()
-                .flatMap(each -> Stream.ofNullable(each.child("join", CALLS)))
-                .map(each -> each.attribute("call"))
-                .toList());
+        assertEquals(
+                List.of("1", "1", "1"),
+                ownerOf("room-1").received.stream()
+                        .flatMap(each -> Stream.ofNullable(each.child("join", CALLS)))
+                        .map(each -> each.attribute("call"))
+                        .toList());
         assertEquals(List.of("room-1/ann"), ownerOf("room-1").joins());
     }
 
@@ -141,7 +156,11 @@ final class PoolTest {
         hung.answers = false;
         List<CompletableFuture<Iq>> first = List.of(admit("1", "2468"), admit("2", "2468"));
         pass(3);
-        assertEquals(1, first.stream().filter(CompletableFuture::isCompletedExceptionally).count());
+        assertEquals(
+                1,
+                first.stream()
+                        .filter(CompletableFuture::isCompletedExceptionally)
+                        .count());
 
         List<CompletableFuture<Iq>> later = List.of(admit("1", "2468"), admit("2", "2468"), admit("3", "2468"));
         pass(1);
@@ -152,6 +171,7 @@ final class PoolTest {
     @Test
     void aGuestIsAdmittedAgainIfItsCallBeginsOnAnotherInstance() throws Exception {
         startPool("a", "b");
+        TestCluster.await(cluster.node(0).accounts.add("guest@" + TestCluster.DOMAIN, "password", false));
         Peer guest = user("guest");
         long index = cluster.node(0).directory.appliedIndex();
         admit("5", "2468");
@@ -162,7 +182,9 @@ final class PoolTest {
 
         join(guest, "room-5");
         pass(1);
-        assertEquals(List.of("iq", "presence"), instances.get(0).received.stream().map(Stanza::name).toList());
+        assertEquals(
+                List.of("iq", "presence"),
+                instances.get(0).received.stream().map(Stanza::name).toList());
     }
 
     @Test
@@ -193,7 +215,9 @@ final class PoolTest {
         pass(3);
         instances.removeIf(each -> each.peer.isEnded());
         assertEquals(1, instances.size());
-        assertEquals(instances.get(0).name, pools.leases().of(BRIDGE).holder().instance().name());
+        assertEquals(
+                instances.get(0).name,
+                pools.leases().of(BRIDGE).holder().instance().name());
         join(user("ann"), "call");
         assertEquals(List.of("call/ann"), instances.get(0).joins());
     }
@@ -211,18 +235,26 @@ final class PoolTest {
 
     @Test
     void madeUpCallsUseUpOnlyTheShareOfTheirSender() throws Exception {
+        Change.Builder smallState = Change.of();
+        cluster.nodes.forEach(each -> smallState.put(
+                "cluster", "memory/" + each.id, String.valueOf(16 << 20).getBytes(UTF_8)));
+        TestCluster.await(cluster.node(0).tables().commit(smallState.build()));
         startPool("a");
         instances.get(0).answers = false;
         for (int device = 0; device < 8; device++) {
             Peer flooder = cluster.node(1).client("flooder", "device" + device);
             users.add(flooder);
             for (int i = 0; i < 80; i++) {
-                flooder.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of("made-up-" + device + "-" + i + "@" + BRIDGE + "/me"), JOIN));
+                flooder.send(Presence.of(
+                        Presence.Type.AVAILABLE,
+                        null,
+                        Jid.of("made-up-" + device + "-" + i + "@" + BRIDGE + "/me"),
+                        JOIN));
             }
             pass(1);
         }
         int placed = pools.placements().all(BRIDGE).size();
-        assertTrue(placed > 300 && placed < 500, () -> placed + " placements");
+        assertTrue(placed > 200 && placed < 400, () -> placed + " placements");
         assertTrue(users.get(7).next().children().toString().contains("cannot place another call"));
 
         users.add(cluster.node(1).client("ann", "desk"));
@@ -269,7 +301,14 @@ final class PoolTest {
         Peer ann = user("ann");
         join(ann, "call");
         ann.inbox.clear();
-        ownerOf("call").peer.send(Iq.of(Iq.Type.GET, Jid.of(call("call") + "/ben"), ann.jid, "7", Element.of("ping", "urn:xmpp:ping").build()));
+        ownerOf("call")
+                .peer
+                .send(Iq.of(
+                        Iq.Type.GET,
+                        Jid.of(call("call") + "/ben"),
+                        ann.jid,
+                        "7",
+                        Element.of("ping", "urn:xmpp:ping").build()));
         assertEquals("7", ann.next().id());
     }
 
@@ -281,7 +320,8 @@ final class PoolTest {
         gone.stop();
         assertEquals(List.of(), alarms.now());
         pass(31);
-        assertEquals(List.of(BRIDGE), alarms.now().stream().map(each -> each.about()).toList());
+        assertEquals(
+                List.of(BRIDGE), alarms.now().stream().map(each -> each.about()).toList());
         drain(gone);
         assertEquals(List.of(), alarms.now());
     }
@@ -295,7 +335,9 @@ final class PoolTest {
     }
 
     private void assertRefused(Peer peer, String reason) throws Exception {
-        String refusal = assertInstanceOf(ComponentHandshakeResult.Refused.class, peer.handshake(cluster.node(0), SECRET)).toString();
+        String refusal = assertInstanceOf(
+                        ComponentHandshakeResult.Refused.class, peer.handshake(cluster.node(0), SECRET))
+                .toString();
         assertTrue(refusal.contains(reason), refusal);
     }
 
@@ -318,7 +360,10 @@ final class PoolTest {
     }
 
     private PoolReport reportOf(Instance instance) {
-        return PoolReport.of(pools, BRIDGE).stream().filter(each -> each.name().equals(instance.name)).findFirst().orElseThrow();
+        return PoolReport.of(pools, BRIDGE).stream()
+                .filter(each -> each.name().equals(instance.name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static Jid call(String name) {
@@ -327,15 +372,24 @@ final class PoolTest {
 
     private Instance ownerOf(String call) {
         String name = pools.placements().find(call(call)).instance().name();
-        return instances.stream().filter(each -> each.name.equals(name)).findFirst().orElseThrow();
+        return instances.stream()
+                .filter(each -> each.name.equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static Element admission(String id, String passcode) {
-        return Element.of("join", CALLS).attribute("call", id).attribute("passcode", passcode).build();
+        return Element.of("join", CALLS)
+                .attribute("call", id)
+                .attribute("passcode", passcode)
+                .build();
     }
 
     private CompletableFuture<Iq> admit(String id, String passcode) {
-        return cluster.node(0).core.ask(DomainJid.of(BRIDGE), admission(id, passcode)).toCompletableFuture();
+        return cluster.node(0)
+                .core
+                .ask(DomainJid.of(BRIDGE), admission(id, passcode))
+                .toCompletableFuture();
     }
 
     private Peer user(String name) throws Exception {

@@ -29,9 +29,9 @@ import org.trestle.xmpp.policy.SessionBudgets;
  */
 public final class CallPlacer implements AutoCloseable {
     /** The budget allows one placement for this much of the replicated state's share for rooms, which also has its participants. */
-    private static final int STATE_BYTES_PER_PLACEMENT = 2048;
+    private static final int STATE_BYTES_PER_PLACEMENT = 4096;
 
-    private static final int MIN_PLACEMENTS = 1000;
+    private static final int MIN_PLACEMENTS = 500;
 
     private static final StanzaError NO_ROOM = StanzaError.of(
             StanzaError.Condition.RESOURCE_CONSTRAINT,

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.address.IpNetwork;
 import org.trestle.base.text.TerminalEscaper;
@@ -167,10 +168,15 @@ public final class TurnOptions {
         if (users.stream().map(StaticUser::name).distinct().count() < users.size()) {
             throw options.invalid(TURN + "users", USERS);
         }
-        if (users.stream().map(StaticUser::password).anyMatch(StaticUser::isCoturnKey)) {
-            throw options.invalid(
-                    TURN + "users", "the passwords themselves, but found " + StaticUser.COTURN_KEY_PROBLEM);
-        }
+        // An option that an earlier release has accepted must not keep the node from starting.
+        users.stream()
+                .filter(user -> StaticUser.isCoturnKey(user.password()))
+                .forEach(user -> LoggerFactory.getLogger(TurnOptions.class)
+                        .warn(
+                                "the password of {} in {}users is {}; enter the password itself",
+                                user.name(),
+                                TURN,
+                                StaticUser.COTURN_KEY_PROBLEM));
         return users;
     }
 
