@@ -2,7 +2,7 @@ package org.trestle.deploy.simulation;
 
 /** A documented exception to the delivery guarantee. {@link Guarantee} decides whether one applies to a violation. */
 enum Excuse {
-    /** A stanza to or from a plain component was in a socket that broke, or only on the node that read it. */
+    /** A stanza to or from a plain component, or the error for one, was in a socket that broke, or only on the node that read it. */
     PLAIN_COMPONENT_LOSS,
     /** A plain component got a stanza again on its next connection, because a node with a copy failed. */
     PLAIN_COMPONENT_DUPLICATE,

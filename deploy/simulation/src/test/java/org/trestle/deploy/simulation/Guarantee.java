@@ -237,7 +237,7 @@ final class Guarantee {
         boolean wasWritten = !copies.of(stanza.number, Way.WRITTEN).isEmpty();
         if ((stanza.recipient.equals(Workload.PLAIN_BRIDGE) && wasWritten)
                 || (stanza.sender.equals(Workload.PLAIN_BRIDGE)
-                        && reads.stream().allMatch(this::hasFailed))) {
+                        && (reads.stream().allMatch(this::hasFailed) || copies.wasErrorWritten(stanza.number)))) {
             return Excuse.PLAIN_COMPONENT_LOSS;
         }
         if (stanza.isOnlyForSession() && hasRecipientLoggedInAgain(stanza)) {

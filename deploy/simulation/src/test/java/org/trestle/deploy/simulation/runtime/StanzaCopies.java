@@ -3,13 +3,18 @@ package org.trestle.deploy.simulation.runtime;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Records where the copies of each numbered stanza have gone. Copies in the Raft log are not recorded. */
 public final class StanzaCopies {
     /** The texts that precede the number of a stanza. */
     private static final List<String> MARKERS = List.of("<body>", "urn:example'>", "urn:example\">");
+
+    private static final Pattern ERROR = Pattern.compile(" id='([^']+)' type='error'");
 
     public enum Way {
         /** The node has read the stanza from a client, a component or another server. */
@@ -24,6 +29,7 @@ public final class StanzaCopies {
 
     private final World world;
     private final Map<String, List<Copy>> byNumber = new HashMap<>();
+    private final Set<String> writtenErrors = new HashSet<>();
 
     StanzaCopies(World world) {
         this.world = world;
@@ -39,11 +45,19 @@ public final class StanzaCopies {
                 numbers.add(text.substring(start, Math.max(start, text.indexOf('<', start))));
             }
         }
+        if (way == Way.WRITTEN && text.contains("type='error'")) {
+            ERROR.matcher(text).results().forEach(error -> writtenErrors.add(error.group(1)));
+        }
         for (String number : numbers) {
             byNumber.computeIfAbsent(number, first -> new ArrayList<>())
                     .add(new Copy(way, node, world.nanos() / 1_000));
         }
         return numbers;
+    }
+
+    /** Returns whether a node has written an error for the stanza to a socket. */
+    public boolean wasErrorWritten(String number) {
+        return writtenErrors.contains(number);
     }
 
     /** Returns the copies of a stanza, oldest first. */
