@@ -131,6 +131,19 @@ final class CallRecord {
         }
     }
 
+    /**
+     * Notes that an instance has received a user's departure. Another node may meanwhile have recorded the confirmation of that
+     * user's next join, which stays in effect.
+     *
+     * @param known the user's seat when the departure was delivered
+     */
+    void onLeft(Jid user, @Nullable Seat known) {
+        Seat seat = seats.get(user);
+        if (seat == null || known == null || !known.isPresent() || !seat.isPresent() || seat.order == known.order) {
+            onDeparture(user);
+        }
+    }
+
     /** Adds a participant whose join the cluster has not seen. It may be the moderator, so the others must not replace it. */
     void onUnrecorded(Jid user, Jid address, String at) {
         if (!seats.containsKey(user)) {

@@ -20,8 +20,8 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 
 /**
- * Keeps the {@link CallRecord}s current. It reads the stanzas in both directions on the node with the bridge's connection, so it sees
- * them in the bridge's order, regardless of the sender. Thread-safe.
+ * Keeps the {@link CallRecord}s current. It reads the stanzas of each direction on the node whose connection carries them, so it sees
+ * them in the bridge's order, regardless of the sender. A connector can send and receive through different nodes. Thread-safe.
  */
 public final class CallRecorder {
     /** The new seats, and the requests without moderator rights, of one account or of one foreign domain. */
@@ -63,7 +63,7 @@ public final class CallRecorder {
             String at = instances.idAt(call, recipient.sessionId());
             if (presence.type() == Presence.Type.UNAVAILABLE) {
                 if (seat != null || isUpdating) {
-                    records.update(call, record -> record.onDeparture(user));
+                    records.update(call, record -> record.onLeft(user, seat));
                 }
             } else if (Muc.isJoin(presence)
                     && (seat == null ? admitsSeat(user) : isUpdating || !seat.isPresentAt(at))) {
