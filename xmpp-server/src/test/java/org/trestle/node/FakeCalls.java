@@ -41,6 +41,22 @@ final class FakeCalls {
         }
     }
 
+    /** Registers cb2 as a host. It takes over the calls that a drained bridge gives up, as the heartbeats would make it. */
+    static void addSecondHost(FakeNode node) {
+        LiveCallStore calls = node.spaces().calls();
+        calls.hosts()
+                .register(new AvailableCallBridge("cb2.example.com", "2", "node", "mesh", 6))
+                .toCompletableFuture()
+                .join();
+        node.cluster()
+                .tables()
+                .watch(
+                        "callbridge-drains",
+                        (before, after) -> CompletableFuture.runAsync(() -> calls.list().stream()
+                                .filter(calls::leavesDrainedHost)
+                                .forEach(calls::ensureHosted)));
+    }
+
     /** Adds reports for the call in the space with the call ID 5000, and for an earlier call there. */
     static void report(FakeNode node) {
         MeetingSpaceAndCallStores services = node.spaces();

@@ -3,6 +3,7 @@ package org.trestle.cluster.sim;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -35,6 +36,11 @@ public final class LocalDirectory implements ClusterSessionDirectory {
     public CompletionStage<Optional<Binding>> bindFree(
             String account, String resource, String session, byte[] attributes, @Nullable String instead) {
         return node.directory().bindFree(account, resource, session, attributes, instead);
+    }
+
+    @Override
+    public List<Binding> matching(Predicate<Binding> filter) {
+        return node.directory().matching(filter);
     }
 
     @Override

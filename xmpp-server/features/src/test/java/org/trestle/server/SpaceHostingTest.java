@@ -3,6 +3,7 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.feature.calls.SpaceFixture.await;
 
@@ -12,10 +13,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.feature.calls.live.CallEvent;
 import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.feature.calls.live.LiveCall;
@@ -124,6 +128,69 @@ final class SpaceHostingTest {
         assertEquals(List.of(), hostedBy(first));
         assertEquals("item-not-found", refusal(first, report(call)));
         assertTrue(calls.list().get(0).locked());
+    }
+
+    @Test
+    void aDrainedBridgeKeepsItsCallAndGetsNoNewOne() throws Exception {
+        LiveCall running = startCall();
+        drain("cb1", Drain.KEEPS_CALLS);
+
+        // The second of these calls would go to the first bridge, which has no more calls than the other.
+        List<String> later =
+                List.of(startCallIn("2000").id(), startCallIn("3000").id());
+
+        assertEquals(List.of(running.id()), hostedBy(first));
+        assertEquals(
+                later.stream().sorted().toList(),
+                hostedBy(second).stream().sorted().toList());
+        assertEquals(running.jid(), startCall().jid());
+
+        drain("cb2", Drain.KEEPS_CALLS);
+        CompletionException refusal = assertThrows(CompletionException.class, () -> startCallIn("4000"));
+        assertTrue(refusal.getMessage().contains("every call bridge is drained"), refusal::getMessage);
+
+        drain("cb1", Drain.NONE);
+        assertEquals(running.bridge(), startCallIn("5000").bridge());
+    }
+
+    @Test
+    void aDrainMovesACallOnlyToABridgeThatIsNotDrained() throws Exception {
+        LiveCall call = startCall();
+        await(calls.lock(call, true));
+        drain("cb2", Drain.KEEPS_CALLS);
+        drain("cb1", Drain.MOVES_CALLS);
+        assertEquals(List.of(call.id()), hostedBy(first));
+
+        drain("cb2", Drain.NONE);
+
+        assertEquals(List.of(), hostedBy(first));
+        assertEquals(List.of(call.id()), hostedBy(second));
+        assertTrue(calls.list().get(0).locked());
+    }
+
+    @Test
+    void aDrainedBridgeStillTakesTheCallOfASilentOne() throws Exception {
+        LiveCall call = startCall();
+        drain("cb2", Drain.MOVES_CALLS);
+
+        advance(Duration.ofSeconds(2));
+        assertEquals(List.of(), hostedBy(second));
+        advance(Duration.ofSeconds(2));
+
+        assertEquals(List.of(call.id()), hostedBy(second));
+    }
+
+    private void drain(String bridge, Drain drain) throws Exception {
+        await(new BridgeDrains(cluster.node(0).tables).set(bridge, BridgeDrains.WHOLE_BRIDGE, drain));
+        cluster.settle();
+    }
+
+    private LiveCall startCallIn(String callId) throws Exception {
+        MeetingSpace other =
+                await(spaces.add(Map.of(MeetingSpaceField.CALL_ID, callId), MeetingSpaceStore.Generate.NOTHING));
+        LiveCall call = await(calls.start(other.id()));
+        cluster.settle();
+        return call;
     }
 
     @Test

@@ -319,7 +319,11 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
                         .flatMap(each -> leases.poolOf(each).keySet().stream())
                         .toList(),
                 leases::forget);
-        return Confirmation.of("no standby is expected for " + String.join(", ", addresses) + " until one connects");
+        String names = String.join(", ", addresses);
+        return Confirmation.of(
+                addresses.stream().allMatch(this::isPool)
+                        ? "the disconnected instances of " + names + " are no longer expected"
+                        : "no standby is expected for " + names + " until one connects");
     }
 
     @Override

@@ -221,14 +221,13 @@ public final class BridgePoolCommands implements Subsystem {
                     + " accepts calls, so new calls would be refused; start or undrain one, or add " + FORCE);
         }
         if (request.has(MOVE) && !target.canMoveCalls(callBridges.hasHandover(target.bridge()))) {
-            throw conflict("the calls of " + target.description() + " cannot be moved; " + target.howToMove()
-                    + ", or omit " + MOVE);
+            throw conflict("the calls of " + target.description() + " cannot be moved; " + target.howToMove());
         }
         Set<Jid> calls = ReadSet.untracked(target::calls);
         Drain drain = request.has(MOVE) ? Drain.MOVES_CALLS : Drain.KEEPS_CALLS;
         Await.appliedEverywhere(cluster, pools.drains().set(target.bridge(), target.instance(), drain));
-        String undo = "\"xmpp callbridge undrain " + (target.bridge() + " " + target.instance()).strip()
-                + "\" gives it new calls again";
+        String undo = "it gets no new calls until you run \"xmpp callbridge undrain "
+                + (target.bridge() + " " + target.instance()).strip() + "\"";
         if (!request.has(WAIT) || !awaitEmpty(request, target, timeout)) {
             return Confirmation.of(target.description() + " is draining; " + target.progress(), undo);
         }

@@ -85,7 +85,7 @@ record DrainedBridge(Pools pools, LiveCallStore spaceCalls, String bridge, List<
 
     @Override
     public String howToMove() {
-        return "only packaged bridges and the instances of a pool take over each other's calls";
+        return "omit --move, because only packaged bridges and the instances of a pool take over each other's calls";
     }
 
     private Map<Jid, Integer> participantsByCall() {

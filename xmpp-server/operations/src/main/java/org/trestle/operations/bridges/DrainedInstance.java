@@ -102,7 +102,7 @@ record DrainedInstance(Pools pools, String bridge, List<String> addresses, Strin
 
     @Override
     public String howToMove() {
-        return "run \"xmpp callbridge handover " + bridge + " on\" first";
+        return "run \"xmpp callbridge handover " + bridge + " on\" first, or omit --move";
     }
 
     @Override

@@ -219,7 +219,9 @@ public final class CallBridgeCommands implements Subsystem {
                 callBridges.isGranted(bridge.name()),
                 callBridges.hasHandover(bridge.name()),
                 callBridges.isPool(bridge.name()),
-                nodes(address));
+                callBridges.isPool(bridge.name())
+                        ? nodes(address).stream().distinct().toList()
+                        : nodes(address));
     }
 
     /**

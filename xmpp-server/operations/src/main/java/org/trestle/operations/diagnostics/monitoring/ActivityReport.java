@@ -35,7 +35,8 @@ final class ActivityReport {
     private static final OutputFields<Location> PLACE = OutputFields.<Location>of()
             .with("callbridge", OutputSchema.TEXT, Location::callBridge)
             .with("jid", OutputSchema.TEXT, Location::jid)
-            .with("nodes", OutputSchema.list(OutputSchema.TEXT), Location::nodes);
+            .with("nodes", OutputSchema.list(OutputSchema.TEXT), Location::nodes)
+            .optional("pool", OutputSchema.FLAG, place -> place.isPool() ? true : null);
 
     /**
      * The load of all nodes, and the locations of the call bridges.

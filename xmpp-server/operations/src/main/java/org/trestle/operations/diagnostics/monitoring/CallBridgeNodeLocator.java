@@ -17,9 +17,9 @@ public record CallBridgeNodeLocator(Cluster cluster, CallBridges callBridges, Cl
     /**
      * A call bridge in one domain.
      *
-     * @param nodes the names of the nodes to which it is connected; the first has the active connection
+     * @param nodes the names of the nodes to which it is connected; the first has the active connection, except in a pool
      */
-    record Location(String callBridge, String jid, List<String> nodes) {}
+    record Location(String callBridge, String jid, List<String> nodes, boolean isPool) {}
 
     /**
      * Returns the nodes to which each call bridge is connected, with one entry per XMPP domain that it uses. Every call
@@ -36,7 +36,12 @@ public record CallBridgeNodeLocator(Cluster cluster, CallBridges callBridges, Cl
                         .map(this::name)
                         .toList();
                 if (!nodes.isEmpty() || jid.equals(addresses.get(0))) {
-                    locations.add(new Location(bridge.name(), jid, nodes));
+                    boolean isPool = callBridges.isPool(bridge.name());
+                    locations.add(new Location(
+                            bridge.name(),
+                            jid,
+                            isPool ? nodes.stream().distinct().toList() : nodes,
+                            isPool));
                 }
             }
         }
