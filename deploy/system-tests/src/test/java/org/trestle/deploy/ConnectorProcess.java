@@ -99,6 +99,14 @@ final class ConnectorProcess implements AutoCloseable {
                 Long.toString(Objects.requireNonNull(process).pid()));
     }
 
+    /** Sends SIGTERM, and waits for the process to exit. */
+    void stop() {
+        Process running = Objects.requireNonNull(process);
+        running.destroy();
+        running.onExit().join();
+        process = null;
+    }
+
     /** Returns the name under which the cluster lists this connector. */
     String instance() {
         return Pattern.compile("this instance is ([\\w-]+)")

@@ -9,6 +9,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
@@ -53,17 +54,26 @@ final class ProsodyBridge implements AutoCloseable {
 
     /** Opens one stream to the connector. Prosody keeps its rooms when that stream ends. */
     void connect() {
+        connect(LOOPBACK, text -> {});
+    }
+
+    /** Like {@link #connect()}, for a connector on another host. The observer gets each piece of Prosody's input before Prosody does. */
+    void connect(String host, Consumer<String> observer) {
         inBackground(() -> {
-            try (Socket cluster = logIn(connector.componentPort(), domain);
-                    Socket rooms = logIn(port, TestCluster.DOMAIN)) {
+            try (Socket cluster = logIn(host, connector.componentPort(), domain);
+                    Socket rooms = logIn(LOOPBACK, port, TestCluster.DOMAIN)) {
                 inBackground(() -> rooms.getInputStream().transferTo(cluster.getOutputStream()));
-                cluster.getInputStream().transferTo(rooms.getOutputStream());
+                byte[] buffer = new byte[8192];
+                for (int length; (length = cluster.getInputStream().read(buffer)) >= 0; ) {
+                    observer.accept(new String(buffer, 0, length, UTF_8));
+                    rooms.getOutputStream().write(buffer, 0, length);
+                }
             }
         });
     }
 
-    private Socket logIn(int serverPort, String as) throws IOException {
-        Socket socket = new Socket(LOOPBACK, serverPort);
+    private Socket logIn(String host, int serverPort, String as) throws IOException {
+        Socket socket = new Socket(host, serverPort);
         socket.setTcpNoDelay(true);
         String header = "<stream:stream xmlns='jabber:component:accept'"
                 + " xmlns:stream='http://etherx.jabber.org/streams' to='" + as + "'>";

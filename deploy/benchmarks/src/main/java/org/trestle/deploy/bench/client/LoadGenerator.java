@@ -131,6 +131,12 @@ public final class LoadGenerator implements AutoCloseable {
         return new ResumableClient(this, endpoint, new InetSocketAddress(source, 0), number, fast);
     }
 
+    /** Like {@link #newClient(ClientEndpoint, boolean)}, for a client with a password that connects from a given address. */
+    public ResumableClient newClient(ClientEndpoint endpoint, String source) {
+        return new ResumableClient(
+                this, endpoint, new InetSocketAddress(source, 0), nextClient.getAndIncrement(), false);
+    }
+
     /** Runs {@code count} asynchronous tasks on the event loop, {@code parallel} at a time, and waits for all. */
     public void forEach(int count, int parallel, IntFunction<CompletableFuture<Void>> task, String description)
             throws IOException {

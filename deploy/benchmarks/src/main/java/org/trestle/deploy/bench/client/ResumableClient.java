@@ -4,7 +4,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +35,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
     private final String user;
     private final String resource;
     private final InetSocketAddress source;
+    private final Queue<String> unacknowledged = new ArrayDeque<>();
     private ClientEndpoint endpoint;
     private @Nullable AuthenticatingConnection connection;
     /**
@@ -98,10 +101,17 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
 
     private void transmit(String stanza) {
         AuthenticatingConnection current = connection;
-        if (current == null) {
+        boolean isResuming = connecting != null && !resumptionId.isEmpty();
+        if (current == null && !isResuming) {
             return; // The generator knows of the disconnection.
         }
         sent++;
+        if (endpoint.stanzasPerAck() > 0) {
+            unacknowledged.add(stanza);
+        }
+        if (current == null || isResuming) {
+            return;
+        }
         current.write(stanza);
         if (endpoint.stanzasPerAck() > 0 && sent % endpoint.stanzasPerAck() == 0) {
             current.send(ACK_REQUEST);
@@ -134,7 +144,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         disconnectExpected = true;
     }
 
-    /** Resumes the session at another endpoint. The server must have acknowledged everything that the client sent. */
+    /** Resumes the session at another endpoint. The stanzas that the server has not handled are sent again. */
     public CompletableFuture<Void> resumeAt(ClientEndpoint other) {
         if (connection != null) {
             connection.close("resuming elsewhere");
@@ -194,7 +204,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         if (element.startsWith("<r ")) {
             write("<a " + SM + " h='" + handled + "'/>");
         } else if (element.startsWith("<a ")) {
-            acknowledged = Long.parseLong(XmlTextSearch.attribute(element, "h"));
+            acknowledge(element);
         } else if (connecting != null) {
             establish(element, connecting);
         } else {
@@ -208,6 +218,21 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
             } else {
                 deliver(element);
             }
+        }
+    }
+
+    private void acknowledge(String element) {
+        acknowledged = Long.parseLong(XmlTextSearch.attribute(element, "h"));
+        while (!unacknowledged.isEmpty() && unacknowledged.size() > sent - acknowledged) {
+            unacknowledged.remove();
+        }
+    }
+
+    private void resendUnhandled(String resumed) {
+        acknowledge(resumed);
+        if (!unacknowledged.isEmpty()) {
+            unacknowledged.forEach(this::write);
+            write(ACK_REQUEST);
         }
     }
 
@@ -251,6 +276,9 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
             resumptionId = resumptionId.isEmpty() ? XmlTextSearch.attribute(element, "id") : resumptionId;
             if (resumptionId.isEmpty()) {
                 generator.fail("the session of " + jid() + " is not resumable: " + element);
+            }
+            if (element.startsWith("<resumed")) {
+                resendUnhandled(element);
             }
             connecting = null;
             established.complete(null);
