@@ -40,7 +40,7 @@
  * @property {number} [bytesRelayed]
  * @property {Record<string, number>} [refused]
  *
- * @typedef {{callbridge: string, jid: string, nodes: string[]}} BridgeConnection
+ * @typedef {{callbridge: string, jid: string, nodes: string[], pool?: boolean}} BridgeConnection
  * @typedef {{nodes: NodeLoad[], callbridges: BridgeConnection[], users: number}} Load `xmpp load`
  *
  * @typedef {{at: string, what: string, about: string, why?: string, from?: string, to?: string, awayMillis?: number}} Event

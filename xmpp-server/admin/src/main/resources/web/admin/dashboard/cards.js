@@ -19,12 +19,13 @@ export function bridges(data) {
   if (!placements.length) {
     return [emptyState(t('bridges.none'), el('span', {}, t('bridges.none.why')), commandLine('trestle bridge init'))];
   }
-  const rows = placements.map(({jid, nodes}) => {
+  const rows = placements.map(({jid, nodes, pool}) => {
+    const active = pool ? nodes.length : 1;
     const lastRefusal = nodes.length ? undefined : refusal(data, jid);
-    return [el('bdi', {class: 'mono'}, jid), nodes[0] ?? '–',
+    return [el('bdi', {class: 'mono'}, jid), nodes.slice(0, active).join(', ') || '–',
       nodes.length && !isServing(data) ? statusBadge('stop', t('bridge.disconnected')) : nodes.length ? statusBadge('well', t('bridge.connected'))
         : lastRefusal ? el('span', {}, statusBadge('stop', t('bridge.refused')), ' ', english(lastRefusal.detail)) : statusBadge('rest', t('bridge.not-connected')),
-      nodes.slice(1).join(', ') || '–'];
+      nodes.slice(active).join(', ') || '–'];
   });
   return [table(t('bridges'), [{name: t('name')}, {name: t('on')}, {name: t('state')}, {name: t('standby-nodes'), lesser: true}], rows)];
 }

@@ -266,7 +266,7 @@ function diagramModel(data) {
       witness: peer.witness ?? false,
       role: peer.id === status.self && data.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
         : !isServing(data) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.witness ? 'witness' : peer.draining ? 'draining' : 'follower'})),
-    wagons: (data.load?.callbridges ?? []).filter((place) => place.nodes.length)
-      .map((place) => ({name: place.callbridge, node: place.nodes[0]})),
+    wagons: (data.load?.callbridges ?? [])
+      .flatMap(({callbridge, nodes, pool}) => (pool ? nodes : nodes.slice(0, 1)).map((node) => ({name: callbridge, node}))),
     open: unavailable && !data.silentSince, old: data.silentSince > 0};
 }

@@ -1,39 +1,79 @@
-// The instances of call bridges, gateways and service accounts, with their backlog, response time and failovers.
+// The instances of call bridges, gateways and service accounts, with their calls, backlog, response time and failovers.
 import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {formatMillis, formatNumber, t} from '../../shared/i18n.js';
-import {query, withNotesOf} from '../api.js';
-import {confirmAndRun, detailsDialog} from './ui/dialogs.js';
+import {execute, query, withNotesOf} from '../api.js';
+import {confirmAndRun, detailsDialog, formDialog, runNow} from './ui/dialogs.js';
+import {checkbox} from './ui/fields.js';
 import {forAdmins, identifier, time} from './ui/layout.js';
 import {pagedList, slice} from './ui/paged-list.js';
 import {recordTable, rowAction} from './ui/table.js';
 
-/** @typedef {{instance?: string, host: string, role: 'active' | 'standby' | 'starting' | 'unresponsive' | 'unreachable'}} Instance */
+/**
+ * @typedef {object} Instance
+ * @property {string} [instance]
+ * @property {string} host
+ * @property {keyof typeof SIGNS} role
+ * @property {number} [calls] only in a pool
+ * @property {number} [participants]
+ * @property {boolean} [draining]
+ */
 /** @typedef {{at: string, cause: string, from: string, to?: string}} Failover */
-/** @typedef {{address: string, instances: Instance[], backlog: number, responseMillis?: number, failovers: Failover[]}} BridgeStatus */
+/** @typedef {{address: string, instances: Instance[], draining?: boolean, backlog: number, responseMillis?: number, failovers: Failover[]}} BridgeStatus */
+/** @typedef {BridgeStatus & {drainsAsAWhole: boolean}} Row */
 
-const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 'rest', unresponsive: 'stop', unreachable: 'stop'});
+const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 'rest', draining: 'care', drained: 'rest', disconnected: 'rest',
+  unresponsive: 'stop', unreachable: 'stop'});
 
 /** @param {AbortSignal} signal */
 export function instanceList(signal) {
   const list = pagedList({
     signal, pollMillis: 5000, load,
     table: {label: t('instances'), actions, columns: [
-      {name: t('address'), cell: (bridge) => identifier(bridge.address)},
-      {name: t('instances'), cell: ({instances}) => (instances.length ? el('div', {}, ...instances.map(describe)) : statusBadge('rest', t('bridge.not-connected')))},
+      {name: t('address'), cell: ({address, draining}) => el('div', {}, identifier(address), draining && el('div', {}, badge('draining')))},
+      {name: t('instances'), cell: ({address, instances}) => (instances.length
+        ? el('div', {}, ...instances.map((each) => describe(address, each))) : statusBadge('rest', t('bridge.not-connected')))},
       {name: t('instances.backlog'), cell: (bridge) => formatNumber(bridge.backlog)},
       {name: t('instances.response'), cell: ({responseMillis}) => (responseMillis === undefined ? t('instances.no-answer') : formatMillis(responseMillis))},
       {name: t('instances.last-failover'), cell: (bridge) => time(bridge.failovers[0]?.at)}]},
     empty: () => emptyState(t('instances.none'))});
 
   /**
-   * @param {BridgeStatus} bridge
+   * @param {Row} bridge
    * @returns {import('./ui/layout.js').Part[]}
    */
-  function actions({address, instances, failovers}) {
+  function actions({address, instances, failovers, draining, drainsAsAWhole}) {
     const standby = instances.find((each) => each.role === 'standby')?.instance;
     return [failovers.length ? rowAction('failovers', t('instances.failovers'), address, () => showFailovers(address, failovers)) : null,
-      ...(standby ? forAdmins(rowAction('switch', t('instances.switch'), address, () => switchOver(address, standby).then(list.refresh))) : [])];
+      ...(standby ? forAdmins(rowAction('switch', t('instances.switch'), address, () => switchOver(address, standby).then(list.refresh))) : []),
+      ...(drainsAsAWhole ? drainActions({name: address}, draining, true) : [])];
+  }
+
+  /**
+   * @param {string} address
+   * @param {Instance} each
+   * @returns {HTMLElement}
+   */
+  function describe(address, {instance, host, role, calls, participants = 0, draining}) {
+    const name = el('div', {}, badge(role), ' ', draining && !role.startsWith('drain') && badge('drained'), ' ', identifier(instance ? `${instance} (${host})` : host));
+    return calls === undefined ? name : el('div', {class: 'instance'},
+      el('div', {}, name, el('div', {class: 'detail'}, t('instances.load', {calls: formatNumber(calls), participants: formatNumber(participants)}))),
+      ...drainActions({name: address, instance}, draining, calls > 0));
+  }
+
+  /**
+   * @param {{name: string, instance?: string}} target
+   * @param {boolean | undefined} draining
+   * @param {boolean} mayHaveCalls
+   * @returns {import('./ui/layout.js').Part[]}
+   */
+  function drainActions(target, draining, mayHaveCalls) {
+    const name = target.instance ? `${target.instance} (${target.name})` : target.name;
+    return forAdmins(el('span', {class: 'drain-actions'},
+      (!draining || mayHaveCalls) && rowAction('drain', t(draining ? 'instances.move' : 'instances.drain'), name,
+        () => drain(name, target, draining).then(list.refresh)),
+      draining && rowAction('undrain', t('instances.undrain'), name,
+        () => runNow(t('instances.undrain.done', {name}), 'xmpp callbridge undrain', target).then(list.refresh))));
   }
 
   return list;
@@ -41,13 +81,29 @@ export function instanceList(signal) {
 
 /** @param {import('./ui/paged-list.js').PageRequest} request */
 async function load(request) {
-  const result = await query('xmpp callbridge status');
-  const used = /** @type {BridgeStatus[]} */ (result.bridges).filter((each) => each.instances.length || each.failovers.length);
+  const [result, {callbridges}] = await Promise.all([query('xmpp callbridge status'), query('xmpp callbridge list')]);
+  // Gateways and service accounts cannot be drained, and a pool's instances are drained one by one.
+  const drainable = /** @type {{callbridge: string, pool?: boolean}[]} */ (callbridges).filter((each) => !each.pool);
+  const used = /** @type {BridgeStatus[]} */ (result.bridges).filter((each) => each.instances.length || each.failovers.length || each.draining)
+    .map((each) => ({...each, drainsAsAWhole: drainable.some(({callbridge}) => `${each.address}.`.startsWith(`${callbridge}.`))}));
   return withNotesOf(result, slice(used, request));
 }
 
-/** @param {Instance} each */
-const describe = ({instance, host, role}) => el('div', {}, statusBadge(SIGNS[role], t(`instances.role.${role}`)), ' ', identifier(instance ? `${instance} (${host})` : host));
+/** @param {Instance['role']} role */
+const badge = (role) => statusBadge(SIGNS[role], t(`instances.role.${role}`));
+
+/**
+ * @param {string} name
+ * @param {{name: string, instance?: string}} target
+ * @param {boolean} [movesCalls]
+ */
+function drain(name, target, movesCalls) {
+  const move = checkbox(t('instances.drain.move'), movesCalls);
+  const force = checkbox(t('instances.drain.force'));
+  return formDialog({title: t('instances.drain.title', {name}), submit: t('instances.drain'), success: t('instances.drain.done', {name}),
+    parts: [el('p', {}, t('instances.drain.effect')), move.element, force.element],
+    run: () => execute('xmpp callbridge drain', {...target, move: move.input.checked, force: force.input.checked})});
+}
 
 /**
  * @param {string} address

@@ -19,7 +19,9 @@ import {recordTable, rowAction} from './ui/table.js';
  * @property {string} [secret]
  * @property {string} [fingerprint]
  * @property {boolean} [managesUsers]
- * @property {string[]} [connectedTo] the active node first
+ * @property {boolean} [pool]
+ * @property {boolean} [handover]
+ * @property {string[]} [connectedTo] the active node first, except in a pool
  * @property {string} [refusal] why its latest login was refused
  */
 
@@ -29,13 +31,14 @@ const address = ({callbridge, domain}) => (domain && !callbridge.includes('.') ?
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
   const gateways = gatewayList(view.signal);
+  const instances = instanceList(view.signal);
   const list = pagedList({
     signal: view.signal, params: view.params, pollMillis: 5000, load,
     table: {label: t('nav.bridges'), actions, columns: [
-      {name: t('address'), cell: (bridge) => identifier(address(bridge))},
+      {name: t('address'), cell: (bridge) => el('div', {}, identifier(address(bridge)), bridge.pool && el('div', {class: 'detail'}, t('pool')))},
       {name: t('state'), cell: state},
-      {name: t('node'), cell: (bridge) => bridge.connectedTo?.[0]},
-      {name: t('standby-nodes'), cell: (bridge) => formatList(bridge.connectedTo?.slice(1) ?? [])},
+      {name: t('node'), cell: ({connectedTo = [], pool}) => formatList(pool ? connectedTo : connectedTo.slice(0, 1))},
+      {name: t('standby-nodes'), cell: ({connectedTo = [], pool}) => formatList(pool ? [] : connectedTo.slice(1))},
       {name: t('bridge.fingerprint'), cell: (bridge) => bridge.fingerprint && identifier(bridge.fingerprint)},
       {name: t('bridge.manages'), cell: (bridge) => yesOrNo(Boolean(bridge.managesUsers))}]},
     empty: () => emptyState(t('bridges.none'), el('span', {}, t('bridges.setup')), commandLine('trestle bridge init'))});
@@ -49,13 +52,14 @@ export function show(view) {
     return [rowAction('test', t('test'), name, () => test(name)), ...forAdmins(
       rowAction('secret', t('bridge.secret.show'), name, () => showSecret(name)),
       rowAction('permissions', t('bridge.permissions'), name, () => changePermissions(bridge).then(list.refresh)),
+      rowAction('pool', t('pool'), name, () => changePool(bridge).then(() => Promise.all([list.refresh(), instances.refresh()]))),
       rowAction('convert', t('gateway.convert'), name, () => convertToGateway(name).then(() => Promise.all([list.refresh(), gateways.refresh()]))),
       rowAction('delete', t('delete'), name, () => remove(name).then(list.refresh)))];
   }
 
   showPage(view, {title: t('nav.bridges'), lead: t('bridges.lead'),
     actions: forAdmins(button(t('gateway.add'), () => addGateway().then(gateways.refresh)), button(t('bridge.add'), () => add().then(list.refresh), 'main'))},
-  card('', list.element), card(t('gateways'), gateways.element), card(t('instances'), instanceList(view.signal).element));
+  card('', list.element), card(t('gateways'), gateways.element), card(t('instances'), instances.element));
 }
 
 /** @param {import('./ui/paged-list.js').PageRequest} request */
@@ -100,6 +104,20 @@ function changePermissions({callbridge: name, managesUsers}) {
   const granted = checkbox(t('bridge.grant'), Boolean(managesUsers));
   return formDialog({title: t('bridge.permissions.title', {name}), submit: t('save'), success: t('saved'), parts: [granted.element],
     run: () => execute(granted.input.checked ? 'xmpp callbridge grant' : 'xmpp callbridge withdraw', {name})});
+}
+
+/** @param {Bridge} bridge */
+function changePool({callbridge: name, pool, handover}) {
+  const isPool = checkbox(t('pool.enable'), Boolean(pool));
+  const hasHandover = checkbox(t('pool.handover'), Boolean(handover));
+  /** @param {HTMLInputElement} input */
+  const fields = (input) => ({name, value: input.checked ? 'on' : 'off'});
+  return formDialog({title: t('pool.title', {name}), submit: t('save'), success: t('saved'), parts: [isPool.element, hasHandover.element],
+    async run() {
+      // The change that can be refused comes first, so that a refusal changes nothing.
+      await execute('xmpp callbridge pool', fields(isPool.input));
+      return execute('xmpp callbridge handover', fields(hasHandover.input));
+    }});
 }
 
 /** @param {string} name */
