@@ -43,8 +43,8 @@ final class ManualExamplesIT {
         Set<String> shown = new TreeSet<>();
         List<Executable> checks = new ArrayList<>();
         for (Path page : Repository.files()) {
-            if (!page.toString().endsWith(".md")) {
-                continue;
+            if (!page.toString().endsWith(".md") || page.toString().contains("docs/tutorials/")) {
+                continue; // TutorialsIT records the examples of the tutorials.
             }
 
             for (RecordedExample example : RecordedExample.findAll(Files.readString(page))) {

@@ -36,7 +36,7 @@ record RecordedExample(String name, String text) {
             "(?<=members='|seats=')\\d"));
 
     /** Lines whose number varies: a starting connector's moves between its connections, and the progress of a drain. */
-    private static final Pattern VOLATILE_LINES = Pattern.compile("(?m)^(Failover +|client sessions):.*");
+    private static final Pattern VOLATILE_LINES = Pattern.compile("(?m)^(Failover +|client sessions|calls):.*");
 
     /** The examples that need machines or a Kubernetes, and that the tests of those record with {@link #verify}. */
     static final Set<String> OF_DEPLOYMENTS = Set.of("playbook-recap", "kubernetes-quorum");

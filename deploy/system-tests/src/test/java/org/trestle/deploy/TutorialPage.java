@@ -10,9 +10,14 @@ import java.util.stream.Collectors;
 /** Parses a tutorial page: each {@code sh} block is a step, and a {@code text} block after it is that step's expected output. */
 public final class TutorialPage {
     private static final Pattern BLOCK = Pattern.compile("^```(\\w*)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+    private static final Pattern RECORDED = Pattern.compile("<!-- recorded: ([\\w-]+) -->\n\\z");
 
-    /** Shell commands, and the lines that their output must contain. In an expected line, "..." matches any text. */
-    public record Step(String commands, List<String> expected) {
+    /**
+     * Shell commands, and the lines that their output must contain. In an expected line, "..." matches any text.
+     *
+     * @param example the name of the {@link RecordedExample} that has the whole output, or an empty string
+     */
+    public record Step(String commands, List<String> expected, String example) {
 
         /** Returns whether the output contains the expected lines in order. Other lines and the width of spaces are ignored. */
         public boolean matches(String output) {
@@ -45,15 +50,17 @@ public final class TutorialPage {
         while (block.find()) {
             int last = steps.size() - 1;
             if (block.group(1).equals("sh")) {
-                steps.add(new Step(block.group(2), List.of()));
+                steps.add(new Step(block.group(2), List.of(), ""));
             } else if (block.group(1).equals("text")
                     && last >= 0
                     && steps.get(last).expected().isEmpty()) {
+                Matcher recorded = RECORDED.matcher(markdown).region(0, block.start());
                 steps.set(
                         last,
                         new Step(
                                 steps.get(last).commands(),
-                                block.group(2).lines().toList()));
+                                block.group(2).lines().toList(),
+                                recorded.find() ? recorded.group(1) : ""));
             } else {
                 throw new IllegalArgumentException("neither commands nor their output:\n" + block.group());
             }

@@ -16,12 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of the tutorials in docs/tutorials and compares their output with the pages. Only directories and port numbers
- * are substituted.
+ * are substituted. With {@code -Dtrestle.golden=write}, it first writes the {@link RecordedExample}s to the pages.
  */
 @Timeout(600)
 @Tag("system")
 final class TutorialsIT {
     private static final Path PAGES = Path.of("..", "docs", "tutorials");
+    private static final String FIRST_STEP = "#1";
     private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
     private static final List<String> PORTS = List.of("5222", "5223", "5290", "8443", "2222", "3478", "5349");
     private static final Pattern PORT = Pattern.compile("\\b(" + String.join("|", PORTS) + ")\\b");
@@ -47,18 +48,30 @@ final class TutorialsIT {
         follow("cluster.md", "component.md");
     }
 
+    /** The pool tutorial needs only the program of the component tutorial. */
+    @Test
+    void clusterAndPool() throws IOException, InterruptedException {
+        Programs.needPythonModule("slixmpp");
+        follow("cluster.md", "component.md" + FIRST_STEP, "pool.md");
+    }
+
     private void follow(String... pages) throws IOException {
         Programs.needInCi("curl");
         Path directory = scratch.resolve("tutorial");
         int firstPort = Ports.free(PORTS.size(), ADDRESSES);
         try (TutorialShell shell = new TutorialShell(scratch)) {
             for (String page : pages) {
-                String markdown = substitute(Files.readString(PAGES.resolve(page)), directory, firstPort);
+                Path file = PAGES.resolve(page.replace(FIRST_STEP, ""));
+                String markdown = substitute(Files.readString(file), directory, firstPort);
                 List<TutorialPage.Step> steps = TutorialPage.steps(markdown);
                 assertFalse(steps.isEmpty(), page + " has no commands");
-                for (TutorialPage.Step step : steps) {
+                for (TutorialPage.Step step : page.endsWith(FIRST_STEP) ? steps.subList(0, 1) : steps) {
                     String output = shell.run(step.commands());
                     System.out.println(step.commands() + output);
+                    if (!step.example().isEmpty()) {
+                        new RecordedExample(step.example(), output).verify(file);
+                        continue;
+                    }
                     assertTrue(
                             step.matches(output),
                             () -> page + ":\n" + step.commands() + "Expected:\n" + String.join("\n", step.expected())
