@@ -214,11 +214,11 @@ public final class PairedBench {
         return micros;
     }
 
-    private interface Step<T> {
-        T run(PairedCluster cluster) throws IOException;
+    interface Step<C, T> {
+        T run(C cluster) throws IOException;
     }
 
-    private static <T> List<T> inParallel(List<PairedCluster> clusters, Step<T> step) throws IOException {
+    static <C, T> List<T> inParallel(List<C> clusters, Step<C, T> step) throws IOException {
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
             List<T> results = new ArrayList<>();

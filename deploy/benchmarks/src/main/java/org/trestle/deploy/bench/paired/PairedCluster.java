@@ -39,7 +39,7 @@ final class PairedCluster implements Closeable {
     private static final int ACCOUNTS = 10;
 
     /** Without the optimizing compiler, the caches and the verifier, all builds soon reach the same steady state. */
-    private static final String JAVA_OPTIONS =
+    static final String JAVA_OPTIONS =
             "-XX:TieredStopAtLevel=1 -Xshare:auto -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
 
     private final LoadGenerator generator = new LoadGenerator();
