@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,9 +90,14 @@ final class Takeover {
         return owner != null && isOf(owner) && owner.since().equals(holder.since());
     }
 
+    /** Every round needs these records, and most of a pool's belong to other instances or to calls that have ended. */
     private List<CallRecord> calls() {
-        return services.records().all(domain).stream()
-                .filter(each -> covers(each.call))
+        if (!isInPool) {
+            return services.records().all(domain);
+        }
+        return services.instances().pools().placements().all(domain).stream()
+                .filter(each -> each.term().equals(holder.session()) && covers(each.call()))
+                .flatMap(each -> Stream.ofNullable(services.records().find(each.call())))
                 .toList();
     }
 
