@@ -54,6 +54,9 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
     /** The same time after an outage of this node, or while a holder that has renewed its lease waits for its connection. */
     private static final int RECOVERY_SECONDS = 15;
 
+    /** A pool gives up an absent instance this much earlier, because the handover of its calls must fit into 10 s too. */
+    private static final int POOL_SAVED_SECONDS = 2;
+
     /** How long a holder may have no connection if no standby takes over. */
     private static final int EXPIRY_SECONDS = 30;
 
@@ -318,7 +321,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         // The saved second makes up for the pause between the logins of a standby's program.
         int takeoverSeconds = counted.takeoverSeconds - (contact == Contact.DETACHED ? 1 : 0);
         boolean isRecovering = servingSeconds.get() < RECOVERY_SECONDS;
-        if (isRecovering || seconds < takeoverSeconds) {
+        if (isRecovering || seconds < takeoverSeconds - (hasWitness ? POOL_SAVED_SECONDS : 0)) {
             return null;
         }
         if (hasWitness) {
