@@ -58,6 +58,17 @@ final class CallRestorationTest extends BridgeHandoverFixture {
     }
 
     @Test
+    void aUserWhoLeavesAndJoinsDuringTheTakeoverIsJoinedOnce() throws Exception {
+        meet(Kind.SIMPLE, "ann", "ben");
+        release();
+        leave("ben");
+        join("ben");
+        start("b", newProgram());
+
+        assertEquals(List.of("ann", "ben"), program.joins);
+    }
+
+    @Test
     void aUserInTheWaitingRoomIsNotJoinedAndIsToldToJoinAgain() throws Exception {
         meet(Kind.WAITING_ROOM, "ann", "stranger");
         kind = Kind.SIMPLE;

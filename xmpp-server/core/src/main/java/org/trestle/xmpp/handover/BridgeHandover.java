@@ -74,6 +74,9 @@ public final class BridgeHandover implements AutoCloseable {
         /** Returns whether the routing filters let a session's stanza pass. Runs on the session's event loop. */
         boolean isAllowed(Stanza stanza, UserSession sender);
 
+        /** Returns whether a session's departure from a call waits in a queue. Runs on the session's event loop. */
+        boolean queuesDeparture(UserSession session, Jid call);
+
         /** Like {@link #sendFirst}, for an allowed join of the session with this ID, on any node. */
         void sendJoin(ComponentConnectionEntry connection, Presence join, String session);
 
@@ -132,8 +135,7 @@ public final class BridgeHandover implements AutoCloseable {
         recorder = new CallRecorder(records, instances, timers);
         cleaner = new CallRecordCleaner(cluster, records, instances, leases, timers, this::isValid);
         joins = new CallJoinStore(instances, guests);
-        fetcher = new JoinFetcher(
-                cluster, endpoints, joins, timers, (join, sender) -> routing().isAllowed(join, sender));
+        fetcher = new JoinFetcher(cluster, endpoints, joins, timers, this::mayRepeat);
         formerOwners = new FormerOwnerNotifier(
                 instances, records, (connection, departure) -> routing().write(connection, departure));
         subscriptions = List.of(
@@ -152,6 +154,14 @@ public final class BridgeHandover implements AutoCloseable {
         leases.all().forEach(this::onLeaseChanged);
         pools.placements().all("").forEach(this::onPlaced);
         timers.after(CallRecordCleaner.INTERVAL, this::clean);
+    }
+
+    /** A join that follows a queued departure is queued too. Repeating it would let it overtake that departure. */
+    private boolean mayRepeat(Stanza join, UserSession sender) {
+        return !routing()
+                        .queuesDeparture(
+                                sender, Objects.requireNonNull(join.to()).bare())
+                && routing().isAllowed(join, sender);
     }
 
     private void clean() {

@@ -41,7 +41,7 @@ final class JoinFetcher {
     /** The calls and users whose joins this node has just returned. */
     private final Map<List<Jid>, Object> inTransit = new ConcurrentHashMap<>();
 
-    /** @param isAllowed applies the routing filters */
+    /** @param isAllowed whether a join may be repeated; its sender otherwise counts as having left */
     JoinFetcher(
             Cluster cluster,
             Endpoints endpoints,

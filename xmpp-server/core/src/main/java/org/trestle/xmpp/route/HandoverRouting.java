@@ -42,6 +42,15 @@ record HandoverRouting(
     }
 
     @Override
+    public boolean queuesDeparture(UserSession session, Jid call) {
+        return components.queues(
+                session.id(),
+                stanza -> stanza instanceof Presence presence
+                        && presence.type() == Presence.Type.UNAVAILABLE
+                        && call.equals(Envelope.recipient(stanza).bare()));
+    }
+
+    @Override
     public void sendJoin(ComponentConnectionEntry connection, Presence join, String session) {
         deliver(endpoints.get(connection.connection()), new Envelope(join, null, 0, session, 0));
     }

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -357,6 +358,13 @@ final class ComponentQueue {
                 }
             }
         }
+    }
+
+    boolean hasUnsent(String session, Predicate<Stanza> matches) {
+        return waitingSenders.contains(session)
+                && unsent.stream()
+                        .anyMatch(each ->
+                                each.envelope.session().equals(session) && matches.test(each.envelope.stanza()));
     }
 
     /** Passes on the sender of each queued stanza. */

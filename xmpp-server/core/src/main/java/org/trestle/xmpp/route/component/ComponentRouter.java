@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Retry;
@@ -118,6 +119,14 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             }
         }
         return null;
+    }
+
+    /** Returns whether a matching stanza of a session has yet to be sent. Must be called on that session's event loop. */
+    public boolean queues(String session, Predicate<Stanza> matches) {
+        return queues.entrySet().stream()
+                .filter(ofLoop -> ofLoop.getKey().inEventLoop())
+                .flatMap(ofLoop -> ofLoop.getValue().ofSender(session))
+                .anyMatch(queue -> queue.hasUnsent(session, matches));
     }
 
     /** Passes on a sender's unconfirmed messages and IQs, with their numbers. Must be called on the sender's event loop. */
