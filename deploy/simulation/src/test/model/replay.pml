@@ -1,5 +1,5 @@
 /*
- * The journal, its replay and the fenced commits of docs/contributing/failover.md. DeliveryModelTest runs all configurations.
+ * The journal, its replay and the fenced commits of docs/contributing/failover-internals.md. DeliveryModelTest runs all configurations.
  *
  * One client sends N stanzas to one session, each directly or through the log. The sender's session changes its owner up to SMOVES
  * times, and the recipient's up to RMOVES times. With CRASHES, any change may use an older copy instead of the live state, also while

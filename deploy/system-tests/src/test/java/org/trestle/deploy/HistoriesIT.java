@@ -206,7 +206,7 @@ final class HistoriesIT {
                 Two components that know only XEP-0114 exchange messages, presence and IQs through a connector.
                 Before each fault, another user publishes a PEP item and uploads a file. Finally, these and the archives of the three users
                 and of the room are read through every node. %s
-                A checker then compares the recorded history with the [delivery guarantee](../explanation/failover.md#delivery-guarantee).
+                A checker then compares the recorded history with the [delivery guarantee](../explanation/delivery-guarantees.md#delivery-guarantee).
 
                 %s
                 %s
