@@ -23,7 +23,7 @@ import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
-import org.trestle.cluster.sim.TestCluster;
+import org.trestle.cluster.sim.StateMachineCluster;
 import org.trestle.cluster.sim.TestNode;
 import org.trestle.cluster.transport.SuspendableTransport;
 
@@ -41,7 +41,7 @@ final class LivenessCluster {
             List<String> received,
             List<Boolean> serving) {}
 
-    final TestCluster cluster;
+    final StateMachineCluster cluster;
     /** The commands that declare a node lost wait for this stage. */
     CompletionStage<Void> declarationsPass = CompletableFuture.completedFuture(null);
 
@@ -54,13 +54,13 @@ final class LivenessCluster {
     private final Map<NodeId, Process> processes = new HashMap<>();
 
     LivenessCluster(long seed, int size) {
-        cluster = new TestCluster(seed).form(size);
+        cluster = new StateMachineCluster(seed).form(size);
         cluster.nodes().forEach(this::watch);
     }
 
     /** Returns the current process of the node with this number. */
     Process at(int number) {
-        Process process = processes.get(TestCluster.id(number));
+        Process process = processes.get(StateMachineCluster.id(number));
         if (process == null) {
             throw new IllegalArgumentException("no node " + number);
         }
@@ -94,11 +94,11 @@ final class LivenessCluster {
 
     /** Starts a killed node again. */
     void restart(int number) {
-        watch(cluster.restart(TestCluster.id(number)));
+        watch(cluster.restart(StateMachineCluster.id(number)));
     }
 
     void kill(int number) {
-        cluster.kill(TestCluster.id(number));
+        cluster.kill(StateMachineCluster.id(number));
     }
 
     boolean allServe() {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.sim.TestCluster;
+import org.trestle.cluster.sim.StateMachineCluster;
 import org.trestle.cluster.sim.TestNode;
 
 @Tag("slow")
@@ -32,7 +32,7 @@ final class LivenessTest {
     private static int follower(LivenessCluster watched) {
         TestNode leader = watched.cluster.leader();
         for (int number = 1; number <= 3; number++) {
-            if (leader != null && !TestCluster.id(number).equals(leader.id())) {
+            if (leader != null && !StateMachineCluster.id(number).equals(leader.id())) {
                 return number;
             }
         }
@@ -48,7 +48,7 @@ final class LivenessTest {
     }
 
     private static boolean up(LivenessCluster watched, int judge, int number) {
-        return watched.at(judge).node().state().epochs().up(TestCluster.id(number));
+        return watched.at(judge).node().state().epochs().up(StateMachineCluster.id(number));
     }
 
     @Test
@@ -74,7 +74,7 @@ final class LivenessTest {
         for (int seed = 20; seed < 40; seed++) {
             LivenessCluster watched = serving(seed);
             int alone = seed % 2 == 0 ? follower(watched) : leader(watched);
-            NodeId node = TestCluster.id(alone);
+            NodeId node = StateMachineCluster.id(alone);
             for (TestNode other : watched.cluster.nodes()) {
                 if (!other.id().equals(node)) {
                     watched.cluster.network().reject(node, other.id());
@@ -100,7 +100,9 @@ final class LivenessTest {
         for (int seed = 20; seed < 26; seed++) {
             LivenessCluster watched = serving(seed);
             int deaf = seed % 2 == 0 ? follower(watched) : leader(watched);
-            watched.cluster.nodes().forEach(from -> watched.cluster.network().silence(from.id(), TestCluster.id(deaf)));
+            watched.cluster
+                    .nodes()
+                    .forEach(from -> watched.cluster.network().silence(from.id(), StateMachineCluster.id(deaf)));
 
             assertTrue(watched.within(SECOND.multipliedBy(5), () -> !up(watched, deaf % 3 + 1, deaf)), "seed " + seed);
 
@@ -165,9 +167,9 @@ final class LivenessTest {
         int alone = leader(watched);
         List<NodeId> others = watched.cluster.nodes().stream()
                 .map(TestNode::id)
-                .filter(id -> !id.equals(TestCluster.id(alone)))
+                .filter(id -> !id.equals(StateMachineCluster.id(alone)))
                 .toList();
-        watched.cluster.network().partition(List.of(List.of(TestCluster.id(alone)), others));
+        watched.cluster.network().partition(List.of(List.of(StateMachineCluster.id(alone)), others));
         Liveness liveness = watched.at(alone).liveness();
         assertTrue(watched.within(Duration.ofMillis(2100), () -> !liveness.serving()), "fenced within the lease");
         assertTrue(others.stream()
@@ -191,7 +193,7 @@ final class LivenessTest {
         watched.cluster.await(watched.at(leader)
                 .node()
                 .nodes()
-                .lost(TestCluster.id(silent), sender.liveness().epoch()));
+                .lost(StateMachineCluster.id(silent), sender.liveness().epoch()));
         sender.node().process().freeze();
         send(sender, leader, "late");
         sender.node().process().thaw();
@@ -204,21 +206,21 @@ final class LivenessTest {
 
     private static SendResult send(LivenessCluster.Process from, int to, String text) {
         ByteBuf frame = Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII);
-        return from.bus().send(TestCluster.id(to), frame);
+        return from.bus().send(StateMachineCluster.id(to), frame);
     }
 
     @Test
     void aFencedNodeSendsNothing() {
         LivenessCluster watched = serving(5);
         int alone = follower(watched);
-        watched.cluster.network().cut(TestCluster.id(alone), TestCluster.id(leader(watched)));
+        watched.cluster.network().cut(StateMachineCluster.id(alone), StateMachineCluster.id(leader(watched)));
         watched.cluster
                 .network()
                 .partition(List.of(
-                        List.of(TestCluster.id(alone)),
+                        List.of(StateMachineCluster.id(alone)),
                         watched.cluster.nodes().stream()
                                 .map(TestNode::id)
-                                .filter(id -> !id.equals(TestCluster.id(alone)))
+                                .filter(id -> !id.equals(StateMachineCluster.id(alone)))
                                 .toList()));
         assertTrue(watched.within(
                 SECOND.multipliedBy(3), () -> !watched.at(alone).liveness().serving()));
@@ -249,7 +251,7 @@ final class LivenessTest {
     private static long waitMillis(LivenessCluster watched, LivenessCluster.Process process, boolean evenIfSlow) {
         watched.cluster.timers().advance(SECOND);
         long index = watched.cluster
-                .await(process.node().nodes().lost(TestCluster.id(9), 1))
+                .await(process.node().nodes().lost(StateMachineCluster.id(9), 1))
                 .index();
         long started = watched.cluster.timers().nanos();
         watched.cluster.await(process.liveness().awaitAppliedEverywhere(index, member -> evenIfSlow));
@@ -260,7 +262,7 @@ final class LivenessTest {
     void aCallerThatNeedsAMemberWaitsThroughItsShortSilence() {
         LivenessCluster watched = serving(7);
         LivenessCluster.Process process = watched.at(leader(watched));
-        watched.cluster.network().cut(process.node().id(), TestCluster.id(follower(watched)));
+        watched.cluster.network().cut(process.node().id(), StateMachineCluster.id(follower(watched)));
         watched.cluster.timers().after(Duration.ofMillis(1300), watched.cluster.network()::heal);
         long millis = waitMillis(watched, process, true);
         assertTrue(millis > 250 && millis < 1500, "waited for " + millis + " ms");
@@ -304,13 +306,13 @@ final class LivenessTest {
             LivenessCluster.Process other = watched.at(alone % 3 + 1);
             List<NodeId> others = watched.cluster.nodes().stream()
                     .map(TestNode::id)
-                    .filter(id -> !id.equals(TestCluster.id(alone)))
+                    .filter(id -> !id.equals(StateMachineCluster.id(alone)))
                     .toList();
-            watched.cluster.network().partition(List.of(List.of(TestCluster.id(alone)), others));
+            watched.cluster.network().partition(List.of(List.of(StateMachineCluster.id(alone)), others));
             watched.cluster.await(other.node().directory().unbind("a@x", "r", "s"));
             long index = other.node().state().appliedIndex();
             long before = watched.cluster.timers().nanos();
-            watched.cluster.await(other.liveness().awaitAppliedEverywhere(index, TestCluster.id(alone)));
+            watched.cluster.await(other.liveness().awaitAppliedEverywhere(index, StateMachineCluster.id(alone)));
             assertFalse(watched.at(alone).liveness().serving(), "seed " + seed);
             long millis = (watched.cluster.timers().nanos() - before) / 1_000_000;
             assertTrue(millis <= 2500, "bounded, was " + millis);
@@ -324,7 +326,7 @@ final class LivenessTest {
         int owner = follower(watched);
         LivenessCluster.Process other = watched.at(leader(watched));
         long unapplied = other.node().state().appliedIndex() + 1000;
-        var rebind = other.liveness().awaitAppliedEverywhere(unapplied, TestCluster.id(owner));
+        var rebind = other.liveness().awaitAppliedEverywhere(unapplied, StateMachineCluster.id(owner));
         watched.advance(Duration.ofSeconds(10));
         assertFalse(rebind.toCompletableFuture().isDone());
         watched.kill(owner);
@@ -339,7 +341,7 @@ final class LivenessTest {
         LivenessCluster.Process other = watched.at(leader(watched));
         long unapplied = other.node().state().appliedIndex() + 1000;
 
-        var required = other.liveness().awaitAppliedBy(unapplied, TestCluster.id(behind)::equals);
+        var required = other.liveness().awaitAppliedBy(unapplied, StateMachineCluster.id(behind)::equals);
         var unconcerned = other.liveness().awaitAppliedBy(unapplied, member -> false);
         watched.advance(Duration.ofSeconds(10));
 
@@ -385,20 +387,22 @@ final class LivenessTest {
             case 4 ->
                 watched.cluster
                         .nodes()
-                        .forEach(from -> watched.cluster.network().silence(from.id(), TestCluster.id(number)));
+                        .forEach(from -> watched.cluster.network().silence(from.id(), StateMachineCluster.id(number)));
             case 1 -> watched.at(number).node().process().freeze();
             case 2 ->
                 watched.cluster
                         .network()
-                        .reject(TestCluster.id(number), TestCluster.id(1 + (number + random.nextInt(2)) % 3));
+                        .reject(
+                                StateMachineCluster.id(number),
+                                StateMachineCluster.id(1 + (number + random.nextInt(2)) % 3));
             default ->
                 watched.cluster
                         .network()
                         .partition(List.of(
-                                List.of(TestCluster.id(number)),
+                                List.of(StateMachineCluster.id(number)),
                                 watched.cluster.nodes().stream()
                                         .map(TestNode::id)
-                                        .filter(id -> !id.equals(TestCluster.id(number)))
+                                        .filter(id -> !id.equals(StateMachineCluster.id(number)))
                                         .toList()));
         }
     }

@@ -7,16 +7,16 @@ import java.util.function.Supplier;
 /** Checks that a connected majority soon serves, regardless of the preceding faults. */
 final class AvailabilityCheck {
     private static final int ELECTIONS = 20;
-    private static final Duration SOON = TestCluster.TUNING.election().multipliedBy(ELECTIONS);
+    private static final Duration SOON = StateMachineCluster.TUNING.election().multipliedBy(ELECTIONS);
     private static final Duration LOOK = Duration.ofMillis(100);
 
-    private final TestCluster cluster;
+    private final StateMachineCluster cluster;
     private final Supplier<List<SimSessions>> running;
     private final int size;
     private long since;
 
     /** @param running supplies the members whose processes are running */
-    AvailabilityCheck(TestCluster cluster, int size, Supplier<List<SimSessions>> running) {
+    AvailabilityCheck(StateMachineCluster cluster, int size, Supplier<List<SimSessions>> running) {
         this.cluster = cluster;
         this.size = size;
         this.running = running;

@@ -15,7 +15,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.MemberRecord;
 
 /** The invariants that must hold at every moment of a simulation, under any faults. */
-final class Invariants implements TestCluster.Observer, SimSessions.Watch {
+final class Invariants implements StateMachineCluster.Observer, SimSessions.Watch {
     /** The number of entries between two digests. */
     private static final int DIGEST_EVERY = 16;
 

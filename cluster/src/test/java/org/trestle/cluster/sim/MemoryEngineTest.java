@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 
 final class MemoryEngineTest {
-    private final TestCluster cluster = new TestCluster(7).form(3);
+    private final StateMachineCluster cluster = new StateMachineCluster(7).form(3);
 
     private static Change put(String key) {
         return Change.of().put("t", key, new byte[] {1}).build();
@@ -131,7 +131,7 @@ final class MemoryEngineTest {
         cluster.wipe(gone.id());
         cluster.await(leader().log().remove(gone.id()));
         cluster.await(leader().nodes().gone(gone.id()));
-        NodeId id = TestCluster.id(9);
+        NodeId id = StateMachineCluster.id(9);
         TestNode fresh = cluster.start(id, 9, Start.JOIN);
         cluster.await(fresh.log().join(List.of(leader().id())));
         cluster.await(fresh.nodes().up(fresh.record()));

@@ -27,7 +27,7 @@ final class Simulation {
             List.of("log.vote", "log.append", "log.snapshot", "log.submit", "log.members", "log.lead");
 
     private final Random random;
-    private final TestCluster cluster;
+    private final StateMachineCluster cluster;
     private final Invariants invariants;
     private final int size;
     private final Map<NodeId, SimSessions> servers = new HashMap<>();
@@ -42,7 +42,7 @@ final class Simulation {
 
     Simulation(long seed) {
         random = new Random(seed);
-        cluster = new TestCluster(seed);
+        cluster = new StateMachineCluster(seed);
         cluster.engine().compactAfter(16 + random.nextInt(100));
         invariants = new Invariants(ACCOUNTS);
         size = random.nextInt(3) == 0 ? 5 : 3;
@@ -257,7 +257,7 @@ final class Simulation {
     /** Replaces the host's disk, so that a new node joins at the same address. */
     private void replace(int host) {
         NodeId old = id(host);
-        NodeId fresh = TestCluster.id(1000 * replacements + host);
+        NodeId fresh = StateMachineCluster.id(1000 * replacements + host);
         note("replaced host " + host + ": " + old + " by " + fresh);
         cluster.kill(old);
         cluster.wipe(old);
@@ -315,7 +315,7 @@ final class Simulation {
                             .toList());
         }
         // Longer than any command can be in flight.
-        timers.advance(TestCluster.TUNING.submit().multipliedBy(2));
+        timers.advance(StateMachineCluster.TUNING.submit().multipliedBy(2));
         cluster.settle();
     }
 }

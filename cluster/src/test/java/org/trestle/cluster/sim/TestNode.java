@@ -15,7 +15,7 @@ import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** One process of a {@link TestCluster} node. Only its log survives it. */
+/** One process of a {@link StateMachineCluster} node. Only its log survives it. */
 public final class TestNode {
     private final MemberRecord record;
     private final SimProcess process;
@@ -26,7 +26,7 @@ public final class TestNode {
     private final MemberCommandSubmitter nodes;
     private @Nullable ReplicatedLog log;
 
-    TestNode(TestCluster cluster, MemberRecord record, SimProcess process, PeerTransport transport) {
+    TestNode(StateMachineCluster cluster, MemberRecord record, SimProcess process, PeerTransport transport) {
         this.record = record;
         this.process = process;
         this.transport = transport;
@@ -41,7 +41,7 @@ public final class TestNode {
     }
 
     /** Returns the state machine for the log, which reports to the cluster's observer. */
-    StateMachine machine(TestCluster.Observer observer) {
+    StateMachine machine(StateMachineCluster.Observer observer) {
         return new StateMachine() {
             @Override
             public byte[] apply(long index, byte[] command) {

@@ -43,7 +43,7 @@ enum Abuse {
     /** An account that is offline while hostile visitors write to it. */
     static final String OFFLINE_USER = "dave";
 
-    private static final String ROOMS = "@conference." + TestCluster.DOMAIN;
+    private static final String ROOMS = "@conference." + ProcessCluster.DOMAIN;
     private static final String TEXT = "x".repeat(60_000);
 
     private final Consumer<HostileVisitor> action;
@@ -128,13 +128,13 @@ enum Abuse {
         visitor.repeat(100, session -> {
             RawClient client = visitor.loginAsSender();
             client.write("<presence><status>" + TEXT.repeat(4) + "</status></presence>");
-            String address = visitor.uniqueName() + "@" + TestCluster.DOMAIN + "/" + "r".repeat(900);
+            String address = visitor.uniqueName() + "@" + ProcessCluster.DOMAIN + "/" + "r".repeat(900);
             visitor.repeat(1_000, index -> client.write("<presence to='" + address + index + "'/>"));
         });
     }
 
     private static void fillOfflineStore(HostileVisitor visitor) {
-        String to = OFFLINE_USER + "@" + TestCluster.DOMAIN;
+        String to = OFFLINE_USER + "@" + ProcessCluster.DOMAIN;
         visitor.repeat(20, session -> {
             RawClient client = visitor.loginAsSender();
             client.write("<presence type='subscribe' to='" + to + "'/>");
@@ -149,7 +149,7 @@ enum Abuse {
 
     /** Guesses passwords, tries to register, starts BOSH sessions, and asks the TURN relay for allocations. */
     private static void failToAuthenticate(HostileVisitor visitor) {
-        String session = "<body xmlns='http://jabber.org/protocol/httpbind' rid='1' to='" + TestCluster.DOMAIN
+        String session = "<body xmlns='http://jabber.org/protocol/httpbind' rid='1' to='" + ProcessCluster.DOMAIN
                 + "' wait='10' hold='1' ver='1.6' xmlns:xmpp='urn:xmpp:xbosh' xmpp:version='1.0'/>";
         // An Allocate request without attributes (RFC 8656 section 7.1), which the relay answers with a challenge.
         byte[] allocations = HexFormat.of().parseHex(("000300002112a442" + "01".repeat(12)).repeat(100));
@@ -161,10 +161,10 @@ enum Abuse {
                 relay.write(allocations);
                 web.write("POST /http-bind HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + session.length()
                         + "\r\n\r\n" + session);
-                registration.openStream(TestCluster.DOMAIN);
+                registration.openStream(ProcessCluster.DOMAIN);
                 registration.write("<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>u" + index
                         + "</username><password>secret</password></query></iq>");
-                guess.openStream(TestCluster.DOMAIN);
+                guess.openStream(ProcessCluster.DOMAIN);
                 guess.write(RawClient.plainAuth("erin", "guess" + index));
                 guess.await("<failure");
             }

@@ -27,7 +27,7 @@ final class AccountReader implements AutoCloseable {
     AccountReader(NodeProcess node, String user, String password) throws IOException {
         this.node = node;
         this.client = RawClient.tls(node, "0.0.0.0");
-        client.login(TestCluster.DOMAIN, user, password);
+        client.login(ProcessCluster.DOMAIN, user, password);
     }
 
     /** Sends an IQ, and returns everything up to the end of its result. An empty {@code to} addresses the account. */
@@ -80,7 +80,7 @@ final class AccountReader implements AutoCloseable {
     String upload(byte[] content) throws IOException {
         String slot = ask(
                 "get",
-                "upload." + TestCluster.DOMAIN,
+                "upload." + ProcessCluster.DOMAIN,
                 "<request xmlns='urn:xmpp:http:upload:0' filename='file.bin' size='" + content.length + "'/>");
         String path = URI.create(RawClient.attribute(slot, "url")).getRawPath();
         HttpsURLConnection put = connect(path);

@@ -41,8 +41,8 @@ final class AcmeIT {
         int web = base + NodeProcess.PORTS;
         int http = web + 1;
         Pebble pebble = closing.add(new Pebble(folder, http + 1));
-        TestCluster cluster =
-                closing.add(TestCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.RESTORE_SIGHUP)
+        ProcessCluster cluster =
+                closing.add(ProcessCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.RESTORE_SIGHUP)
                         .withCheapJava());
         NodeProcess asked = cluster.node(3);
         // The other challenge type is directed to a closed port, so it cannot be the one that validates the domain.
@@ -64,8 +64,8 @@ final class AcmeIT {
                     Await.TIMEOUT,
                     () -> node + " presents the issued certificate:\n"
                             + cluster.node(1).tail(),
-                    () -> isTrusted(client, node, node.clientPort(), TestCluster.DOMAIN));
-            assertTrue(isTrusted(client, node, web, TestCluster.DOMAIN), "the HTTPS port presents it too");
+                    () -> isTrusted(client, node, node.clientPort(), ProcessCluster.DOMAIN));
+            assertTrue(isTrusted(client, node, web, ProcessCluster.DOMAIN), "the HTTPS port presents it too");
             assertFalse(isTrusted(client, node, node.clientPort(), "other.test"));
         }
         String log = pebble.log();
@@ -75,10 +75,11 @@ final class AcmeIT {
                 log);
 
         // The domain of Jitsi's service accounts is not ordered, and keeps the self-signed certificate.
-        cluster.node(2).command("xmpp", "jitsi", "enable", TestCluster.DOMAIN);
+        cluster.node(2).command("xmpp", "jitsi", "enable", ProcessCluster.DOMAIN);
         String renewed = cluster.node(2).command("pki", "acme", "renew");
         assertTrue(
-                renewed.startsWith("SUCCESS: obtained a certificate for " + TestCluster.DOMAIN + ", valid"), renewed);
+                renewed.startsWith("SUCCESS: obtained a certificate for " + ProcessCluster.DOMAIN + ", valid"),
+                renewed);
         assertEquals(
                 2,
                 pebble.log()

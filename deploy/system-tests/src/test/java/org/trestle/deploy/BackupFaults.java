@@ -27,7 +27,7 @@ final class BackupFaults {
     private static final String TRESTLE =
             NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString();
 
-    private final TestCluster cluster;
+    private final ProcessCluster cluster;
     private final HistoryFile history;
     private final Path directory;
     private final String user;
@@ -35,7 +35,7 @@ final class BackupFaults {
     private final List<String> expected;
 
     /** Creates an account with stored data. */
-    BackupFaults(TestCluster cluster, HistoryFile history) throws IOException, InterruptedException {
+    BackupFaults(ProcessCluster cluster, HistoryFile history) throws IOException, InterruptedException {
         this.cluster = cluster;
         this.history = history;
         this.directory = Files.createTempDirectory(cluster.node(1).directory().getParent(), "backup");
@@ -54,12 +54,12 @@ final class BackupFaults {
     }
 
     private String jid() {
-        return user + "@" + TestCluster.DOMAIN;
+        return user + "@" + ProcessCluster.DOMAIN;
     }
 
     private String export() {
         StringBuilder xml = new StringBuilder(
-                "<server-data xmlns='urn:xmpp:pie:0'><host jid='" + TestCluster.DOMAIN + "'><user name='" + user
+                "<server-data xmlns='urn:xmpp:pie:0'><host jid='" + ProcessCluster.DOMAIN + "'><user name='" + user
                         + "' password='password of " + user + "'><archive xmlns='urn:xmpp:pie:0#mam'>");
         for (int i = 0; i < MESSAGES; i++) {
             xml.append("<result xmlns='urn:xmpp:mam:2' id='old-" + i + "'><forwarded xmlns='urn:xmpp:forward:0'>"
@@ -84,7 +84,7 @@ final class BackupFaults {
         }
     }
 
-    private void assertContentOnEveryNode(TestCluster nodes) throws IOException {
+    private void assertContentOnEveryNode(ProcessCluster nodes) throws IOException {
         for (NodeProcess node : nodes.nodes()) {
             assertIterableEquals(expected, content(node), node.name());
         }
@@ -130,7 +130,7 @@ final class BackupFaults {
         List<List<String>> before = archives(node, writers);
         backup(node, "snapshot", "night.bak");
         List<List<String>> after = archives(node, writers);
-        try (TestCluster restored = TestCluster.onLoopback().withCheapJavaUnlessShipped()) {
+        try (ProcessCluster restored = ProcessCluster.onLoopback().withCheapJavaUnlessShipped()) {
             for (NodeProcess each : restored.nodes()) {
                 each.start();
             }
@@ -177,7 +177,7 @@ final class BackupFaults {
     /** Deletes the account, so that a long run does not accumulate data. */
     void finish() throws IOException {
         cluster.node(1).command("xmpp", "user", "del", jid());
-        TestCluster.delete(directory);
+        ProcessCluster.delete(directory);
     }
 
     private String backup(NodeProcess node, String... words) throws IOException, InterruptedException {

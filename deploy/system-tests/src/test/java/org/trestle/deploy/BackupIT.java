@@ -31,13 +31,13 @@ final class BackupIT {
 
     private final TestResources closing = new TestResources();
     private Path directory;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeEach
     void form() throws Exception {
         directory = Files.createTempDirectory("trestle-it-");
         Files.writeString(directory.resolve("passphrase"), "correct horse battery\n");
-        cluster = TestCluster.onLoopback().withCheapJavaUnlessShipped();
+        cluster = ProcessCluster.onLoopback().withCheapJavaUnlessShipped();
         cluster.form();
     }
 
@@ -45,7 +45,7 @@ final class BackupIT {
     void stop() throws Exception {
         closing.close();
         cluster.close();
-        TestCluster.delete(directory);
+        ProcessCluster.delete(directory);
     }
 
     /** Uses the real console program, because it reads and writes local files. */
@@ -75,7 +75,7 @@ final class BackupIT {
         return all.toString();
     }
 
-    private static List<Certificate> shown(TestCluster cluster) throws IOException {
+    private static List<Certificate> shown(ProcessCluster cluster) throws IOException {
         List<Certificate> shown = new ArrayList<>();
         for (NodeProcess node : cluster.nodes()) {
             try (SSLSocket socket =
@@ -90,7 +90,7 @@ final class BackupIT {
     void bridgesAndUsersConnectAfterRestore() throws Exception {
         cluster.addUser("alice", "alice's");
         String secret = cluster.addBridge("cb1");
-        cluster.node(2).command("pki", "selfsigned", "own", "CN:" + TestCluster.DOMAIN);
+        cluster.node(2).command("pki", "selfsigned", "own", "CN:" + ProcessCluster.DOMAIN);
         runProgram(cluster.node(2), "xmpp", "certs", "own.key", "own.crt", "--force");
         List<Certificate> before = shown(cluster);
         String file = directory.resolve("night.bak").toString();
@@ -122,7 +122,7 @@ final class BackupIT {
 
         for (NodeProcess node : cluster.nodes()) {
             node.kill();
-            TestCluster.delete(node.directory());
+            ProcessCluster.delete(node.directory());
         }
         assertTrue(backup(cluster.node(1), "check", file).contains("intact"), "no node runs");
         for (NodeProcess node : cluster.nodes()) {
@@ -140,9 +140,9 @@ final class BackupIT {
         }
         cluster.awaitHealthy();
         assertEquals(before, shown(cluster));
-        closing.add(TestComponent.connect(cluster.components(3), "cb1." + TestCluster.DOMAIN, secret));
+        closing.add(TestComponent.connect(cluster.components(3), "cb1." + ProcessCluster.DOMAIN, secret));
 
-        cluster.node(2).command("xmpp", "user", "del", "alice@" + TestCluster.DOMAIN);
+        cluster.node(2).command("xmpp", "user", "del", "alice@" + ProcessCluster.DOMAIN);
         String done = backup(cluster.node(3), "rollback", file, "--force");
         Files.delete(Path.of(done.replaceAll(
                 "(?s).* is in (\\S+), with .*", "$1"))); // The rollback saved the previous state in this file.

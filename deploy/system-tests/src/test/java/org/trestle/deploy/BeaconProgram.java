@@ -28,7 +28,7 @@ enum BeaconProgram {
     }
 
     String domain() {
-        return bridge() + "." + TestCluster.DOMAIN;
+        return bridge() + "." + ProcessCluster.DOMAIN;
     }
 
     /** Returns whether the program answers pings, without which a connector does not notice that it hangs. */

@@ -29,7 +29,7 @@ import org.trestle.deploy.edge.HostService;
 @Timeout(400)
 @Tag("system")
 final class BlockingCallsIT {
-    private static final String ROOM = "room@conference." + TestCluster.DOMAIN;
+    private static final String ROOM = "room@conference." + ProcessCluster.DOMAIN;
 
     private final TestResources closing = new TestResources();
 
@@ -50,7 +50,7 @@ final class BlockingCallsIT {
         Path report = directory.resolve("report");
         String agent = "JAVA_TOOL_OPTIONS=" + BlockingCallAgent.javaOptions(report);
         Path observed = distributionWith(agent, directory);
-        TestCluster cluster = closing.add(TestCluster.onLoopback().withCheapJava());
+        ProcessCluster cluster = closing.add(ProcessCluster.onLoopback().withCheapJava());
         // The agent slows the start, so only the first leader and the last survivor have it.
         List.of(1, 3).forEach(number -> cluster.node(number).useDistribution(observed));
         cluster.form();
@@ -80,7 +80,7 @@ final class BlockingCallsIT {
     }
 
     private void useRoomsAndArchives(NodeProcess node) throws Exception {
-        node.commandWithInput("dave\n", "xmpp", "user", "add", "dave@" + TestCluster.DOMAIN, "--password-file", "-");
+        node.commandWithInput("dave\n", "xmpp", "user", "add", "dave@" + ProcessCluster.DOMAIN, "--password-file", "-");
         TestClient dave = closing.add(TestClient.login(node, "dave", "dave", "desk"));
         dave.roster();
         MultiUserChat room =
@@ -111,7 +111,7 @@ final class BlockingCallsIT {
             client.setSoTimeout((int) Await.TIMEOUT.toMillis());
             client.getOutputStream()
                     .write(("<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' to='"
-                                    + TestCluster.DOMAIN + "' version='1.0'>")
+                                    + ProcessCluster.DOMAIN + "' version='1.0'>")
                             .getBytes(UTF_8));
             assertEquals('<', client.getInputStream().read());
         }
@@ -125,13 +125,13 @@ final class BlockingCallsIT {
         }
     }
 
-    private void connectComponent(TestCluster cluster, List<String> wrapper) throws Exception {
+    private void connectComponent(ProcessCluster cluster, List<String> wrapper) throws Exception {
         String secret = cluster.addBridge("cb3");
         ConnectorProcess connector = closing.add(new ConnectorProcess(cluster.node(1), "connector", "cb3"));
         connector.start(wrapper);
         Programs.needPythonModule("slixmpp");
         closing.add(new SlixmppComponent(
-                        connector.componentPort(), "cb3." + TestCluster.DOMAIN, secret, (from, type, id) -> {}))
+                        connector.componentPort(), "cb3." + ProcessCluster.DOMAIN, secret, (from, type, id) -> {}))
                 .await("connected");
     }
 

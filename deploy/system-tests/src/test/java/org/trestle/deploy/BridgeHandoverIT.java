@@ -32,8 +32,8 @@ final class BridgeHandoverIT {
         Programs.need("pulseaudio", "parec");
         Programs.needPythonModule("slixmpp");
         Namespaces network = closing.add(Namespaces.open());
-        TestCluster cluster = closing.add(
-                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+        ProcessCluster cluster = closing.add(
+                ProcessCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.form();
         String secret = cluster.addBridge("cb1");
         cluster.node(1).command("xmpp", "callbridge", "handover", "cb1", "on");
@@ -66,7 +66,7 @@ final class BridgeHandoverIT {
                 Programs.PYTHON,
                 "system-tests/src/test/python/call_bridge.py",
                 Integer.toString(connector.componentPort()),
-                "cb1." + TestCluster.DOMAIN));
+                "cb1." + ProcessCluster.DOMAIN));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
         builder.environment().put("SECRET", secret);
         Process program = builder.start();

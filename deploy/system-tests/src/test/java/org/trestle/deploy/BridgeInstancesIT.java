@@ -40,9 +40,9 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class BridgeInstancesIT {
-    private static final String JITSI = "meet." + TestCluster.DOMAIN;
+    private static final String JITSI = "meet." + ProcessCluster.DOMAIN;
     private static final String FOCUS = "focus@auth." + JITSI;
-    private static final String USER = "alice@" + TestCluster.DOMAIN;
+    private static final String USER = "alice@" + ProcessCluster.DOMAIN;
     private static final List<String> BRIDGES = List.of("paused", "doubled", "reloaded", "dying");
     private static final Duration TAKEOVER = Duration.ofSeconds(10);
     private static final Duration JICOFO_REPLY_TIMEOUT = Duration.ofSeconds(15);
@@ -52,7 +52,7 @@ final class BridgeInstancesIT {
     private final List<Stanza> atUser = new CopyOnWriteArrayList<>();
     private TestResources programs;
     private Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private ConnectorProcess first;
     private ConnectorProcess second;
     private SmackService user;
@@ -63,7 +63,7 @@ final class BridgeInstancesIT {
         Programs.needPythonModule("slixmpp");
         network = closing.add(Namespaces.open());
         cluster = closing.add(
-                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+                ProcessCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.form();
         NodeProcess node = cluster.node(1);
         BRIDGES.forEach(name -> secrets.put(name, cluster.addBridge(name)));
@@ -135,7 +135,7 @@ final class BridgeInstancesIT {
     @Test
     void aNetworkOutageOfTwentySecondsIsOnlyAPause() throws Exception {
         Bridge bridge = new Bridge(first, "paused").announce();
-        String room = "room@conference." + TestCluster.DOMAIN;
+        String room = "room@conference." + ProcessCluster.DOMAIN;
         bridge.program.send("<presence from='" + bridge.domain + "' to='" + room
                 + "/bridge'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
         for (int node = 1; node <= 3; node++) {
@@ -312,7 +312,7 @@ final class BridgeInstancesIT {
 
         Bridge(ConnectorProcess connector, String name) throws IOException {
             this.connector = connector;
-            domain = name + "." + TestCluster.DOMAIN;
+            domain = name + "." + ProcessCluster.DOMAIN;
             program = programs.add(new SlixmppComponent(
                     connector.componentPort(),
                     domain,

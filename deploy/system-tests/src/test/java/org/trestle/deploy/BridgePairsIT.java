@@ -45,7 +45,7 @@ import org.jxmpp.jid.impl.JidCreate;
 @Tag("alone")
 final class BridgePairsIT {
     private static final List<BeaconProgram> PROGRAMS = List.of(BeaconProgram.values());
-    private static final String USER = "alice@" + TestCluster.DOMAIN;
+    private static final String USER = "alice@" + ProcessCluster.DOMAIN;
     private static final Duration HANG_TAKEOVER = Duration.ofSeconds(20);
 
     private enum Event {
@@ -76,7 +76,7 @@ final class BridgePairsIT {
     Path directory;
 
     private Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private SmackService user;
     private Machine active;
     private Machine standby;
@@ -109,7 +109,7 @@ final class BridgePairsIT {
         BeaconProgram.prepare(directory);
         network = closing.add(Namespaces.open());
         cluster = closing.add(
-                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+                ProcessCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.form();
         PROGRAMS.forEach(each -> secrets.put(each, cluster.addBridge(each.bridge())));
         cluster.addUser("alice", "secret");

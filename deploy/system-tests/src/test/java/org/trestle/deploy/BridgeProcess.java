@@ -34,7 +34,7 @@ final class BridgeProcess implements AutoCloseable {
     }
 
     String domain() {
-        return name + "." + TestCluster.DOMAIN;
+        return name + "." + ProcessCluster.DOMAIN;
     }
 
     /** Starts the process without waiting for it. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What a well-behaved account does besides chatting. Each method throws if the cluster refuses anything. */
 final class BystanderFeatures {
-    static final String PUBLISHER = "erin@" + TestCluster.DOMAIN;
+    static final String PUBLISHER = "erin@" + ProcessCluster.DOMAIN;
     static final String CALL_ID = "123000123";
 
     private static final String CALLS = "urn:trestle:calls:0";
@@ -24,13 +24,13 @@ final class BystanderFeatures {
     private static final String PARTNER = "partner.test";
     private static final int FILE_BYTES = 1 << 20;
 
-    private final TestCluster cluster;
+    private final ProcessCluster cluster;
     private final String downloadPath;
     private final BlockingQueue<String> partnerInput = new LinkedBlockingQueue<>();
     private final int serverPort;
 
     /** Publishes keys and large items, uploads a file, adds the account's space, and starts a well-behaved server. */
-    BystanderFeatures(TestCluster cluster, int serverPort, TestResources closing) throws Exception {
+    BystanderFeatures(ProcessCluster cluster, int serverPort, TestResources closing) throws Exception {
         this.serverPort = serverPort;
         closing.add(new MockRemoteServer(cluster.node(1), PARTNER, partnerInput::add));
         this.cluster = cluster;
@@ -43,7 +43,7 @@ final class BystanderFeatures {
             String slot = ask(
                     erin,
                     "get",
-                    "upload." + TestCluster.DOMAIN,
+                    "upload." + ProcessCluster.DOMAIN,
                     "<request xmlns='urn:xmpp:http:upload:0' filename='a' size='" + FILE_BYTES + "'/>");
             downloadPath = URI.create(RawClient.attribute(slot, "url")).getRawPath();
             HttpsURLConnection put = request(cluster.node(1));
@@ -88,7 +88,7 @@ final class BystanderFeatures {
 
     private void chatWithPartner(NodeProcess node, RawClient erin) throws IOException, InterruptedException {
         try (RawClient partner = RawClient.server(node, serverPort, "127.0.0.1")) {
-            MockRemoteServer.authenticate(partner, PARTNER, TestCluster.DOMAIN);
+            MockRemoteServer.authenticate(partner, PARTNER, ProcessCluster.DOMAIN);
             partner.write("<message from='pat@" + PARTNER + "/r' to='" + erin.jid() + "'><body>hello</body></message>");
             try {
                 erin.await("<body>hello<");
@@ -107,7 +107,8 @@ final class BystanderFeatures {
 
     /** Joins the call of a space, and returns the participant's address in it. */
     static String joinCall(RawClient client, String callId) throws IOException {
-        String ticket = ask(client, "set", TestCluster.DOMAIN, "<admit xmlns='" + CALLS + "' call='" + callId + "'/>");
+        String ticket =
+                ask(client, "set", ProcessCluster.DOMAIN, "<admit xmlns='" + CALLS + "' call='" + callId + "'/>");
         String seat = RawClient.attribute(ticket, "jid") + "/" + RawClient.attribute(ticket, "nickname");
         client.write("<presence to='" + seat + "'><x xmlns='http://jabber.org/protocol/muc'/>"
                 + "<nick xmlns='http://jabber.org/protocol/nick'>Someone</nick><ticket xmlns='" + CALLS + "'>"
@@ -151,7 +152,7 @@ final class BystanderFeatures {
 
     private static RawClient login(NodeProcess node) throws IOException {
         RawClient client = RawClient.tls(node, "127.0.0.1");
-        client.login(TestCluster.DOMAIN, "erin", "erin");
+        client.login(ProcessCluster.DOMAIN, "erin", "erin");
         return client;
     }
 

@@ -16,12 +16,12 @@ final class Bystanders implements AutoCloseable {
     static final String OPERATOR = "operator";
     static final String OPERATOR_PASSWORD = "the operator's password";
 
-    private final TestCluster cluster;
+    private final ProcessCluster cluster;
     private final List<TestClient> clients = new ArrayList<>();
     private final List<String> offlineMessages = new ArrayList<>();
     private Duration slowestChat = Duration.ZERO;
 
-    Bystanders(TestCluster cluster) throws Exception {
+    Bystanders(ProcessCluster cluster) throws Exception {
         this.cluster = cluster;
         cluster.node(1)
                 .commandWithInput(OPERATOR_PASSWORD + "\n", "user", "add", OPERATOR, "admin", "--password-file", "-");
@@ -63,7 +63,7 @@ final class Bystanders implements AutoCloseable {
             room(phone, "visit" + turn).create(Resourcepart.from("alice")).makeInstant();
             if (offlineMessages.size() < 50) {
                 offlineMessages.add("offline " + turn);
-                phone.message(Abuse.OFFLINE_USER + "@" + TestCluster.DOMAIN, "offline " + turn);
+                phone.message(Abuse.OFFLINE_USER + "@" + ProcessCluster.DOMAIN, "offline " + turn);
             }
             PingManager.getInstanceFor(phone.connection()).pingMyServer();
         }
@@ -90,7 +90,7 @@ final class Bystanders implements AutoCloseable {
 
     private static MultiUserChat room(TestClient client, String name) throws Exception {
         return MultiUserChatManager.getInstanceFor(client.connection())
-                .getMultiUserChat(JidCreate.entityBareFrom(name + "@conference." + TestCluster.DOMAIN));
+                .getMultiUserChat(JidCreate.entityBareFrom(name + "@conference." + ProcessCluster.DOMAIN));
     }
 
     @Override

@@ -28,7 +28,7 @@ final class CaRotationIT {
 
     @Test
     void aMemberThatHasMissedARotationIsStartedOrRemoved() throws Exception {
-        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             NodeProcess witness = cluster.node(3);
             witness.makeWitness();

@@ -48,7 +48,7 @@ record CallGuest(NodeProcess node, String user, String password, String call) {
     /** Logs in from an address, joins the call, and checks that the guest finds the others there. */
     RawClient join(String source, List<CallGuest> others) throws IOException {
         RawClient client = RawClient.tls(node, source);
-        client.login(TestCluster.DOMAIN, user, password);
+        client.login(ProcessCluster.DOMAIN, user, password);
         client.write("<presence to='" + call + "/" + user + "'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
         String presences = client.await("(?s)^.*?(code=.110.|</error>)");
         assertTrue(!presences.endsWith("</error>"), presences);

@@ -28,7 +28,7 @@ final class CallsIT {
     private static final String USUAL_TIMING = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
 
     private static final String CALL_ID = "1000";
-    private static final String OWNER = "ann@" + TestCluster.DOMAIN;
+    private static final String OWNER = "ann@" + ProcessCluster.DOMAIN;
     private static final List<String> STEPS = List.of(
             "refused",
             "joined",
@@ -51,7 +51,7 @@ final class CallsIT {
         PageScript.need();
         CallRecord record = new CallRecord();
         Path noted = directory.resolve("noted");
-        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava()) {
             if (MEASURED != null) {
                 cluster.nodes().forEach(node -> node.configure(USUAL_TIMING));
             }
@@ -122,7 +122,7 @@ final class CallsIT {
                 .orElseThrow(() -> new AssertionError("no bridge hosts the call: " + calls));
     }
 
-    private static Map<String, PageScript.Action> actions(TestCluster cluster, CallRecord record) {
+    private static Map<String, PageScript.Action> actions(ProcessCluster cluster, CallRecord record) {
         Map<String, PageScript.Action> actions = new HashMap<>();
         for (int i = 1; i <= 3; i++) {
             NodeProcess node = cluster.node(i);

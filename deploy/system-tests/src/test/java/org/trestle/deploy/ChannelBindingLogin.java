@@ -49,7 +49,7 @@ public final class ChannelBindingLogin implements AutoCloseable {
         login.exchange("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>", "/>");
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, new TrustManager[] {new TestClient.AnyCertificate()}, null);
-        login.socket = context.getSocketFactory().createSocket(login.socket, TestCluster.DOMAIN, port, true);
+        login.socket = context.getSocketFactory().createSocket(login.socket, ProcessCluster.DOMAIN, port, true);
         return login;
     }
 

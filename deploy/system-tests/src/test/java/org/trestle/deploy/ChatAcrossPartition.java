@@ -29,7 +29,7 @@ final class ChatAcrossPartition {
         void apply(int node, boolean cut) throws IOException, InterruptedException;
     }
 
-    static void assertNoMessageLost(TestCluster cluster, Cut cut) throws Exception {
+    static void assertNoMessageLost(ProcessCluster cluster, Cut cut) throws Exception {
         NodeProcess cutOff = cluster.follower();
         int number = cluster.nodes().indexOf(cutOff) + 1;
         List<NodeProcess> others =

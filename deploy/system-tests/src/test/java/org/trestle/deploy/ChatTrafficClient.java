@@ -70,7 +70,7 @@ final class ChatTrafficClient implements AutoCloseable {
             MessageTracker.TrackedMessage tracked = tracker.write(name, to);
             unacknowledged.add(tracked);
             try {
-                send("<message type='chat' id='" + tracked.id + "' to='" + to + "@" + TestCluster.DOMAIN + "'><body>"
+                send("<message type='chat' id='" + tracked.id + "' to='" + to + "@" + ProcessCluster.DOMAIN + "'><body>"
                         + tracked.id + "</body></message><r" + SM + "/>");
             } catch (IOException lost) {
                 drop();
@@ -149,8 +149,8 @@ final class ChatTrafficClient implements AutoCloseable {
     }
 
     private XMLStreamReader open(Socket connection) throws IOException, XMLStreamException {
-        sendLocked("<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0' to='" + TestCluster.DOMAIN
-                + "' xmlns:stream='http://etherx.jabber.org/streams'>");
+        sendLocked("<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0' to='"
+                + ProcessCluster.DOMAIN + "' xmlns:stream='http://etherx.jabber.org/streams'>");
         XMLStreamReader in = XML.createXMLStreamReader(connection.getInputStream(), "UTF-8");
         await(in, "stream");
         await(in, "features");

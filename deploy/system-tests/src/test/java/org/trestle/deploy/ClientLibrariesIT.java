@@ -47,8 +47,8 @@ import org.trestle.deploy.bench.ServerProcess;
 @Tag("alone")
 final class ClientLibrariesIT {
     private static final Path PAGE = Path.of("../docs/reference/client-libraries.md");
-    private static final String READER = "reader@" + TestCluster.DOMAIN;
-    private static final String ROOM = "flooded@conference." + TestCluster.DOMAIN;
+    private static final String READER = "reader@" + ProcessCluster.DOMAIN;
+    private static final String ROOM = "flooded@conference." + ProcessCluster.DOMAIN;
     private static final int BATCH = 2000;
 
     /** More than a session's queue of unacknowledged stanzas holds. */
@@ -66,7 +66,7 @@ final class ClientLibrariesIT {
     private final Map<Library, List<String>> cells = new EnumMap<>(Library.class);
     private volatile boolean echoes;
     private Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private TestClient reader;
 
     @TempDir
@@ -176,7 +176,7 @@ final class ClientLibrariesIT {
     }
 
     private void startProsody(Server server) throws Exception {
-        String files = directory + "/" + TestCluster.DOMAIN;
+        String files = directory + "/" + ProcessCluster.DOMAIN;
         Shell.run(
                 "openssl",
                 "req",
@@ -185,7 +185,7 @@ final class ClientLibrariesIT {
                 "rsa:2048",
                 "-nodes",
                 "-subj",
-                "/CN=" + TestCluster.DOMAIN,
+                "/CN=" + ProcessCluster.DOMAIN,
                 "-keyout",
                 files + ".key",
                 "-out",
@@ -205,14 +205,14 @@ final class ClientLibrariesIT {
                 modules_disabled = { "s2s" }
                 VirtualHost "%5$s"
                 """.formatted(
-                                directory, files, server.clientPort(), server.webPort(), TestCluster.DOMAIN))
+                                directory, files, server.clientPort(), server.webPort(), ProcessCluster.DOMAIN))
                 .toString();
         List<String> users = new ArrayList<>(List.of("reader"));
         for (Library library : Library.values()) {
             users.add(user("prosody", library));
         }
         for (String user : users) {
-            Shell.run("prosodyctl", "--config", config, "register", user, TestCluster.DOMAIN, LineSender.PASSWORD);
+            Shell.run("prosodyctl", "--config", config, "register", user, ProcessCluster.DOMAIN, LineSender.PASSWORD);
         }
         ServerProcess prosody = new ServerProcess();
         prosody.start(new ProcessBuilder("prosody", "--config", config, "-F"), directory.resolve("prosody.log"));
@@ -223,7 +223,7 @@ final class ClientLibrariesIT {
     private void startCluster(Path distribution) throws Exception {
         network = closing.add(Namespaces.open());
         cluster = closing.add(
-                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+                ProcessCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.nodes().forEach(node -> node.useDistribution(distribution));
         cluster.form();
         cluster.addUser("reader", LineSender.PASSWORD);
@@ -234,7 +234,7 @@ final class ClientLibrariesIT {
     private TestClient listen(Server server) throws Exception {
         TestClient client = TestClient.login(
                 new InetSocketAddress(server.host(), server.clientPort()),
-                TestCluster.DOMAIN,
+                ProcessCluster.DOMAIN,
                 "reader",
                 LineSender.PASSWORD);
         client.connection()

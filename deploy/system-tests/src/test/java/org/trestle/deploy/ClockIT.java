@@ -33,14 +33,14 @@ final class ClockIT {
         assumeTrue(FakeTime.isInstalled(), "libfaketime is not installed (.ci/run installs it)");
         clock = closing.add(new FakeTime());
         int base = Ports.free(NodeProcess.PORTS, List.of("127.0.0.1"));
-        node = closing.add(TestCluster.of(1, base, number -> "127.0.0.1", number -> clock.wrapper()))
+        node = closing.add(ProcessCluster.of(1, base, number -> "127.0.0.1", number -> clock.wrapper()))
                 .node(1);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         for (String user : List.of("ann@", "bob@")) {
             node.commandWithInput(
-                    PASSWORD + "\n", "xmpp", "user", "add", user + TestCluster.DOMAIN, "--password-file", "-");
+                    PASSWORD + "\n", "xmpp", "user", "add", user + ProcessCluster.DOMAIN, "--password-file", "-");
         }
         Await.untilTrue(Await.TIMEOUT, node::tail, node::listens);
     }
@@ -60,8 +60,9 @@ final class ClockIT {
     /** Sends a message, and returns each archived one with the number of years by which its date is wrong. */
     private List<String> chat(String text) throws IOException {
         try (RawClient ann = RawClient.tls(node, "127.0.0.1")) {
-            ann.login(TestCluster.DOMAIN, "ann", PASSWORD);
-            ann.write("<message type='chat' to='bob@" + TestCluster.DOMAIN + "'><body>" + text + "</body></message>");
+            ann.login(ProcessCluster.DOMAIN, "ann", PASSWORD);
+            ann.write(
+                    "<message type='chat' to='bob@" + ProcessCluster.DOMAIN + "'><body>" + text + "</body></message>");
             ann.write("<iq type='set' id='q'><query xmlns='urn:xmpp:mam:2'/></iq>");
             return ARCHIVED.matcher(ann.await("(?s).*<fin "))
                     .results()

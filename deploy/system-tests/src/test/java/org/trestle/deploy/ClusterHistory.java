@@ -12,7 +12,7 @@ import org.trestle.deploy.history.HistoryFile;
 
 /** Adds what the nodes log and store to a history. */
 final class ClusterHistory {
-    static final String ROOM = "talk@conference." + TestCluster.DOMAIN;
+    static final String ROOM = "talk@conference." + ProcessCluster.DOMAIN;
 
     private static final Pattern SELF = Pattern.compile("\"self\":\"(\\w+)\"");
     private static final Pattern LOST = Pattern.compile("node=(\\w+) is lost: (?!it has stopped)");
@@ -44,7 +44,7 @@ final class ClusterHistory {
         for (NodeProcess node : nodes) {
             InetSocketAddress address = new InetSocketAddress(node.address(), node.clientPort());
             for (String name : users) {
-                String account = name + "@" + TestCluster.DOMAIN;
+                String account = name + "@" + ProcessCluster.DOMAIN;
                 try (ArchiveReader reader =
                         new ArchiveReader(account, "password of " + name, address, node.name(), history)) {
                     reader.read(account);

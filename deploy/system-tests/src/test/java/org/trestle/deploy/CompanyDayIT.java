@@ -53,7 +53,7 @@ final class CompanyDayIT {
     private static final int MISCONFIGURED_DEVICES = 15;
     private static final int PEOPLE_PER_ACCOUNT_SOURCE = 30;
     private static final int CONCURRENT_PEOPLE = 16;
-    private static final String DOMAIN = TestCluster.DOMAIN;
+    private static final String DOMAIN = ProcessCluster.DOMAIN;
     private static final String CALLS = "urn:trestle:calls:0";
     private static final String PING = "<ping xmlns='urn:xmpp:ping'/>";
     private static final String STATUS = "At the doctor";
@@ -69,7 +69,7 @@ final class CompanyDayIT {
     private final Map<OfficeDevice, NodeProcess> online = new ConcurrentHashMap<>();
     private final Map<OfficeDevice, String> inCall = new ConcurrentHashMap<>();
     private final AtomicInteger reconnections = new AtomicInteger();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private EdgeProcess edge;
     private Meeting reception;
 
@@ -87,7 +87,7 @@ final class CompanyDayIT {
     @Test
     void nobodyLegitimateIsRefusedAndGuestsLearnNothing(@TempDir Path files) throws Throwable {
         Programs.need("slapd", "ldapmodify", "glewlwyd", "sqlite3", "openssl", "curl");
-        cluster = closing.add(TestCluster.onLoopback());
+        cluster = closing.add(ProcessCluster.onLoopback());
         phase("setup", this::setUpCompany);
         phase("new passwords", this::changePasswords);
         phase("single sign-on and LDAP", () -> addExternalAccounts(files));

@@ -23,18 +23,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(SharedCluster.class)
 @Tag("system")
 class ComplianceIT {
-    private static final String DOMAIN = TestCluster.DOMAIN;
+    private static final String DOMAIN = ProcessCluster.DOMAIN;
     private static final String ACCOUNT = "olivia@" + DOMAIN;
     private static final String ROOM = "team@conference." + DOMAIN;
     private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
 
-    private static TestCluster cluster;
+    private static ProcessCluster cluster;
     private static RawClient client;
     private static String streamFeatures;
     private static int requests;
 
     @BeforeAll
-    static void start(TestCluster shared) throws IOException {
+    static void start(ProcessCluster shared) throws IOException {
         cluster = shared;
         cluster.addUser("olivia", "secret");
         Await.untilTrue(

@@ -16,9 +16,9 @@ final class ComponentsBehindConnector implements AutoCloseable {
     private final ConnectorProcess connector;
     private final PlainComponentTraffic traffic;
 
-    ComponentsBehindConnector(TestCluster cluster, HistoryFile history) throws IOException {
+    ComponentsBehindConnector(ProcessCluster cluster, HistoryFile history) throws IOException {
         Map<String, String> secrets = new LinkedHashMap<>();
-        NAMES.forEach(name -> secrets.put(name + "." + TestCluster.DOMAIN, cluster.addBridge(name)));
+        NAMES.forEach(name -> secrets.put(name + "." + ProcessCluster.DOMAIN, cluster.addBridge(name)));
         connector = closing.add(new ConnectorProcess(cluster.node(1), "connector", NAMES.toArray(String[]::new)));
         // A fault without a quorum lasts until a node has restarted, which depends on the speed of the host.
         connector.configure("give-up-after = 10 m");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConfiguredClusterIT {
     @Test
     void formsAClusterAndReplacesAWipedMachine(@TempDir Path folder) throws Exception {
-        try (TestCluster cluster = TestCluster.onLoopback().withDefaultTimeouts()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback().withDefaultTimeouts()) {
             NodeProcess first = cluster.node(1);
             // The Debian package starts the node before its configuration is written.
             first.start();
@@ -32,16 +32,16 @@ final class ConfiguredClusterIT {
             NodeProcess single = cluster.node(3);
             single.start();
             single.awaitLogged("READY", Await.TIMEOUT);
-            single.command("xmpp", "domain", TestCluster.DOMAIN);
+            single.command("xmpp", "domain", ProcessCluster.DOMAIN);
             single.commandWithInput(
-                    "password\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
+                    "password\n", "xmpp", "user", "add", "alice@" + ProcessCluster.DOMAIN, "--password-file", "-");
             single.stop();
 
             Path secret = folder.resolve("secret");
             String peers = cluster.nodes().stream().map(NodeProcess::address).collect(Collectors.joining(", "));
             for (NodeProcess node : cluster.nodes()) {
                 node.configure("trestle { domain = %s, cluster { peers = [%s], secret-file = \"%s\" } }"
-                        .formatted(TestCluster.DOMAIN, peers, secret));
+                        .formatted(ProcessCluster.DOMAIN, peers, secret));
             }
             // The third node has data, so it must create the cluster, and the first must count as new.
             cluster.node(3).start();
@@ -53,7 +53,7 @@ final class ConfiguredClusterIT {
 
             first.kill();
             cluster.node(3).kill();
-            TestCluster.delete(first.directory());
+            ProcessCluster.delete(first.directory());
             first.start();
             assertWaits(cluster, first, "needs a quorum");
             cluster.node(3).start();
@@ -65,11 +65,11 @@ final class ConfiguredClusterIT {
 
     @Test
     void machinesWithoutTheirDataLoseNothingAndABackupIsRestored(@TempDir Path folder) throws Exception {
-        try (TestCluster cluster = TestCluster.onLoopback()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback()) {
             Path secret = Files.writeString(folder.resolve("secret"), "0f1e2d3c4b5a69788796a5b4c3d2e1f0\n");
             String peers = cluster.nodes().stream().map(NodeProcess::address).collect(Collectors.joining(", "));
             String options = "trestle { domain = %s, cluster { peers = [%s], secret-file = \"%s\" } }"
-                    .formatted(TestCluster.DOMAIN, peers, secret);
+                    .formatted(ProcessCluster.DOMAIN, peers, secret);
             startAll(cluster, options);
             cluster.awaitHealthy();
             cluster.addUser("alice", "secret");
@@ -114,7 +114,7 @@ final class ConfiguredClusterIT {
         }
     }
 
-    private static void startAll(TestCluster cluster, String options) throws IOException {
+    private static void startAll(ProcessCluster cluster, String options) throws IOException {
         for (NodeProcess node : cluster.nodes()) {
             node.configure(options);
             node.start();
@@ -122,14 +122,15 @@ final class ConfiguredClusterIT {
         cluster.nodes().forEach(NodeProcess::awaitConsole);
     }
 
-    private static void setAsideAll(TestCluster cluster) throws Exception {
+    private static void setAsideAll(ProcessCluster cluster) throws Exception {
         for (NodeProcess node : cluster.nodes()) {
             node.kill();
             run(node, "data set-aside");
         }
     }
 
-    private static void restoreEverywhere(TestCluster cluster, String backup, List<String> content) throws Exception {
+    private static void restoreEverywhere(ProcessCluster cluster, String backup, List<String> content)
+            throws Exception {
         for (int number : List.of(2, 1, 3)) {
             String output = run(cluster.node(number), "backup restore " + backup);
             assertTrue(output.contains("settings of node" + number) && !output.contains("could not"), output);
@@ -157,7 +158,7 @@ final class ConfiguredClusterIT {
         assertTrue(output.contains(reason), output);
     }
 
-    private static void assertWaits(TestCluster cluster, NodeProcess node, String reason) {
+    private static void assertWaits(ProcessCluster cluster, NodeProcess node, String reason) {
         node.awaitConsole();
         Await.untilTrue(
                 Await.TIMEOUT,

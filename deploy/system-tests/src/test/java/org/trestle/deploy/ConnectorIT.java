@@ -43,9 +43,9 @@ import org.trestle.deploy.bridge.MixedStanzaFlow;
 @Tag("system")
 @Tag("selection")
 final class ConnectorIT {
-    private static final String BRIDGE = "cb1." + TestCluster.DOMAIN;
-    private static final String ROOM = "brewery@conference." + TestCluster.DOMAIN;
-    private static final String JITSI = "meet." + TestCluster.DOMAIN;
+    private static final String BRIDGE = "cb1." + ProcessCluster.DOMAIN;
+    private static final String ROOM = "brewery@conference." + ProcessCluster.DOMAIN;
+    private static final String JITSI = "meet." + ProcessCluster.DOMAIN;
     private static final String ACCOUNTS = "auth." + JITSI;
     private static final List<String> SERVICES = List.of("focus", "jvb");
     private static final long SEND_INTERVAL_MILLIS = 50;
@@ -70,7 +70,7 @@ final class ConnectorIT {
     private final AtomicLong skippedRounds = new AtomicLong();
 
     private Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private ConnectorProcess ofBridge;
     private ConnectorProcess ofServices;
     private SlixmppComponent bridge;
@@ -132,7 +132,7 @@ final class ConnectorIT {
     private void start() throws Exception {
         Programs.needPythonModule("slixmpp");
         network = closing.add(Namespaces.open());
-        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper)
+        cluster = closing.add(ProcessCluster.of(5222, network::address, network::wrapper)
                 .withDefaultTimeouts()
                 .withCheapJavaUnlessShipped());
         cluster.form();

@@ -44,7 +44,7 @@ final class ConnectorLifecycleIT {
     private static final int FLOOD_BYTES = 64 << 20;
 
     private final TestResources closing = new TestResources();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private ConnectorProcess connector;
 
     @AfterEach
@@ -55,14 +55,14 @@ final class ConnectorLifecycleIT {
     @Test
     void followsTheClusterUntilItsQuorumIsLost() throws Exception {
         Namespaces network = closing.add(Namespaces.open());
-        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper));
+        cluster = closing.add(ProcessCluster.of(5222, network::address, network::wrapper));
         NodeProcess first = cluster.node(1);
         for (NodeProcess node : cluster.nodes()) {
             node.useDefaultTimeouts();
             node.start();
         }
         cluster.nodes().forEach(NodeProcess::awaitConsole);
-        first.command("xmpp", "domain", TestCluster.DOMAIN);
+        first.command("xmpp", "domain", ProcessCluster.DOMAIN);
         first.command("xmpp", "cluster", "initialize");
         Map<String, String> secrets = Map.of(domain("a"), addBridge("a"), domain("b"), addBridge("b"));
         String secret = addBridge("c");
@@ -75,7 +75,7 @@ final class ConnectorLifecycleIT {
         printDelay(new Pinger(cluster.components(1), "direct", addBridge("direct")), component);
 
         SmackService service = closing.add(
-                        new SmackService(connector, "focus@" + TestCluster.DOMAIN, "secret", false, stanza -> {}))
+                        new SmackService(connector, "focus@" + ProcessCluster.DOMAIN, "secret", false, stanza -> {}))
                 .login();
         PlainComponentTraffic traffic = closing.add(new PlainComponentTraffic(secrets, null));
         traffic.start(local, 50);
@@ -140,7 +140,7 @@ final class ConnectorLifecycleIT {
     }
 
     private static String domain(String name) {
-        return name + "." + TestCluster.DOMAIN;
+        return name + "." + ProcessCluster.DOMAIN;
     }
 
     private String addBridge(String name) {

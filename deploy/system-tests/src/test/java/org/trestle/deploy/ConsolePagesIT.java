@@ -41,7 +41,7 @@ final class ConsolePagesIT {
         createCertificate("users", "example.net", "chat.example.net");
         createCertificate("sales", "example.org", "chat.example.org");
         List<TestClient> alice = new ArrayList<>();
-        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava()) {
             NodeProcess node = start(cluster);
             String secret =
                     node.command("xmpp", "callbridge", "add", "cb1").replaceFirst("(?s).*Secret +: (\\S+).*", "$1");
@@ -73,11 +73,11 @@ final class ConsolePagesIT {
         }
     }
 
-    private static NodeProcess start(TestCluster cluster) throws Exception {
+    private static NodeProcess start(ProcessCluster cluster) throws Exception {
         NodeProcess node = cluster.node(1);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         // The connection test of a call bridge looks up SRV records, and these queries must stay on this host.
         node.command("dns", "add", "forwardzone", ".", "127.0.0.1");
         node.command("xmpp", "multi_domain", "add", "example.net");
@@ -125,7 +125,7 @@ final class ConsolePagesIT {
         String report = "<report xmlns='urn:xmpp:reporting:1' reason='urn:xmpp:reporting:spam'><text>"
                 + MARKUP.replace("<", "&lt;") + "</text></report></item>";
         try (RawClient alice = RawClient.tls(node, "127.0.0.1")) {
-            alice.login(TestCluster.DOMAIN, "alice", PASSWORD);
+            alice.login(ProcessCluster.DOMAIN, "alice", PASSWORD);
             alice.write("<iq type='set' id='report'><block xmlns='urn:xmpp:blocking'><item jid='pills@spam.test'>"
                     + report + "<item jid='bob@trestle.test'>" + report + "</block></iq>");
             assertEquals("result", RawClient.attribute(alice.await("<iq [^>]*id='report'[^>]*>"), "type"));

@@ -44,14 +44,14 @@ import org.trestle.xmpp.session.DeviceNames;
 class ConversationIT {
     private static final String ALICE = "alice@trestle.test";
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private String secret1 = "";
     private String secret2 = "";
     private final TestResources closing = new TestResources();
 
     @BeforeAll
     @Timeout(400)
-    void addAccounts(TestCluster shared) {
+    void addAccounts(ProcessCluster shared) {
         cluster = shared;
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
@@ -123,7 +123,7 @@ class ConversationIT {
     @Test
     void turnCredentialsAndAllocationsEndWithTheirLogin() throws Exception {
         NodeProcess relay = cluster.node(2);
-        String dora = "dora@" + TestCluster.DOMAIN;
+        String dora = "dora@" + ProcessCluster.DOMAIN;
         cluster.addUser("dora", "dora's password");
         AdvertisedRelays.Service phone = turnCredentials("phone");
         AdvertisedRelays.Service desk = turnCredentials("desk");
@@ -442,7 +442,7 @@ class ConversationIT {
         String program = NodeProcess.DISTRIBUTION.resolve("bin/xmpp").toString();
         String directory = cluster.node(1).directory().toString();
         String status = Shell.run(program, "--node", directory, "cluster", "status");
-        assertEquals(3, TestCluster.peers(status).size(), status);
+        assertEquals(3, ProcessCluster.peers(status).size(), status);
     }
 
     @Test
@@ -455,7 +455,7 @@ class ConversationIT {
     }
 
     private TestComponent bridge(int node, String name, String secret) throws IOException {
-        return TestComponent.connect(cluster.components(node), name + "." + TestCluster.DOMAIN, secret);
+        return TestComponent.connect(cluster.components(node), name + "." + ProcessCluster.DOMAIN, secret);
     }
 
     private static void answer(TestComponent component, TestComponent.Received query) {

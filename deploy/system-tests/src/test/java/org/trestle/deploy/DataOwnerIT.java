@@ -27,7 +27,7 @@ final class DataOwnerIT {
         Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "skipped: this test needs root");
         Programs.need("runuser");
         directory = Files.createTempDirectory("trestle-owner-");
-        resources.add(() -> TestCluster.delete(directory));
+        resources.add(() -> ProcessCluster.delete(directory));
         data = Files.createDirectory(directory.resolve("data"));
         Shell.run("chmod", "755", directory.toString());
         Shell.run("chown", "nobody:", data.toString());

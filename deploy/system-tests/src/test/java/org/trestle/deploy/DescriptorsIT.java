@@ -47,10 +47,10 @@ final class DescriptorsIT {
         node = new NodeProcess(directory.resolve("n1"), "node1", "127.0.0.1", base, limited);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         for (String name : List.of("alice", "bob", "carol")) {
             node.commandWithInput(
-                    name + "'s\n", "xmpp", "user", "add", name + "@" + TestCluster.DOMAIN, "--password-file", "-");
+                    name + "'s\n", "xmpp", "user", "add", name + "@" + ProcessCluster.DOMAIN, "--password-file", "-");
         }
     }
 
@@ -58,7 +58,7 @@ final class DescriptorsIT {
     void stop() throws Exception {
         closing.close();
         node.kill();
-        TestCluster.delete(directory);
+        ProcessCluster.delete(directory);
     }
 
     @Test

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("system")
 final class DirectoryPoliciesIT {
-    private static final String DOMAIN = TestCluster.DOMAIN;
+    private static final String DOMAIN = ProcessCluster.DOMAIN;
     private static final String PASSWORD = "Password-1";
     private static final String EVERYONE =
             "--member-dn=CN=S-1-5-11,CN=ForeignSecurityPrincipals," + SambaDomainController.BASE;
@@ -31,12 +31,12 @@ final class DirectoryPoliciesIT {
     private static final String READERS = "Pre-Windows 2000 Compatible Access";
 
     private final List<FastClient> clients = new ArrayList<>();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private NodeProcess node;
 
     @BeforeEach
     void startNode() throws IOException {
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.configure("trestle.clients.plain-on-loopback = true");
         node.start();

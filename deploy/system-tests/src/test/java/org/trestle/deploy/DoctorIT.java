@@ -25,13 +25,13 @@ final class DoctorIT {
     static final String HEALTHY = "WARNING: the certificate of this node is self-signed";
 
     private final TestResources closing = new TestResources();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private ZoneServer zone;
 
     @BeforeEach
     void start() throws IOException {
         zone = closing.add(new ZoneServer());
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         cluster.form();
         for (NodeProcess node : cluster.nodes()) {
             node.command("dns", "add", "forwardzone", ".", zone.address());
@@ -84,7 +84,7 @@ final class DoctorIT {
     @Test
     void eachCauseIsNamedFirst() throws Exception {
         NodeProcess node = cluster.node(1);
-        awaitFirstCause(node, "_xmpp-client._tcp." + TestCluster.DOMAIN + " has no SRV record");
+        awaitFirstCause(node, "_xmpp-client._tcp." + ProcessCluster.DOMAIN + " has no SRV record");
 
         zone.publish(expected());
         awaitFirstCause(node, HEALTHY);
@@ -103,7 +103,7 @@ final class DoctorIT {
 
         String secret = cluster.addBridge("cb1");
         String others = cluster.addBridge("cb3");
-        String jid = "cb1." + TestCluster.DOMAIN;
+        String jid = "cb1." + ProcessCluster.DOMAIN;
         try {
             closing.add(TestComponent.connect(cluster.components(1), jid, others));
             throw new AssertionError("the secret of another call bridge was accepted");

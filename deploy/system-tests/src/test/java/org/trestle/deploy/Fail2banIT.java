@@ -44,14 +44,20 @@ final class Fail2banIT {
         Programs.need("fail2ban-regex");
         List<String> log;
         int base = Ports.free(NodeProcess.PORTS, List.of("127.0.0.1"));
-        try (TestCluster cluster =
-                TestCluster.of(1, base, i -> "127.0.0.1", i -> List.of()).withCheapJava()) {
+        try (ProcessCluster cluster =
+                ProcessCluster.of(1, base, i -> "127.0.0.1", i -> List.of()).withCheapJava()) {
             NodeProcess node = cluster.node(1);
             node.start();
             node.awaitConsole();
-            node.command("xmpp", "domain", TestCluster.DOMAIN);
+            node.command("xmpp", "domain", ProcessCluster.DOMAIN);
             node.commandWithInput(
-                    "alice's password\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
+                    "alice's password\n",
+                    "xmpp",
+                    "user",
+                    "add",
+                    "alice@" + ProcessCluster.DOMAIN,
+                    "--password-file",
+                    "-");
             cluster.addBridge(node, "cb1");
             node.commandWithInput("Zr0PqA7mXc4k\n", "turn", "credentials", "add", "phones", "--password-file", "-");
             failLogins(cluster, node);
@@ -67,7 +73,7 @@ final class Fail2banIT {
                 guessers, found(log.stream().map(line -> JOURNAL_PREFIX + line).toList()));
     }
 
-    private static void failLogins(TestCluster cluster, NodeProcess node) throws Exception {
+    private static void failLogins(ProcessCluster cluster, NodeProcess node) throws Exception {
         TestClient.login(node, "alice", "alice's password", "desk").close();
         assertThrows(SASLErrorException.class, () -> TestClient.login(node, "alice", "guess", "desk"));
         node.awaitLogged("alice.* cause=wrong-password: ", Await.TIMEOUT);
@@ -75,7 +81,7 @@ final class Fail2banIT {
         node.awaitLogged("192.0.2.66.* cause=no-account: ", Await.TIMEOUT);
         assertThrows(
                 IOException.class,
-                () -> TestComponent.connect(cluster.components(1), "cb1." + TestCluster.DOMAIN, "guess"));
+                () -> TestComponent.connect(cluster.components(1), "cb1." + ProcessCluster.DOMAIN, "guess"));
         node.awaitLogged("cause=wrong-secret: ", Await.TIMEOUT);
     }
 

@@ -47,7 +47,7 @@ final class FailureIT {
     /** The duration of a fault that outlasts the lease and its margin. */
     private static final long PAUSE_MILLIS = 3_000;
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private String secret1 = "";
     private String secret2 = "";
     private final TestResources closing = new TestResources();
@@ -55,7 +55,7 @@ final class FailureIT {
     @BeforeAll
     @Timeout(400)
     void form() throws IOException {
-        cluster = TestCluster.onLoopback().withDefaultTimeouts();
+        cluster = ProcessCluster.onLoopback().withDefaultTimeouts();
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
@@ -254,7 +254,7 @@ final class FailureIT {
         alice.awaitBody("from a client");
         bob.awaitBody("from a bridge");
         cluster.awaitHealthy();
-        alice.message("cb1." + TestCluster.DOMAIN, "afterwards");
+        alice.message("cb1." + ProcessCluster.DOMAIN, "afterwards");
         cb1.awaitText("afterwards");
         assertTrue(alice.open() && bob.open());
     }
@@ -281,7 +281,7 @@ final class FailureIT {
                     String now = cluster.status(isolated);
                     return now.contains("1 of 3 up; needs 1 more") ? now : null;
                 });
-        assertEquals(3, TestCluster.peers(status).size(), status);
+        assertEquals(3, ProcessCluster.peers(status).size(), status);
         assertFalse(status.contains("(Leader)"), status);
         Map<String, Double> metrics = MetricsChecks.of(isolated).metrics();
         assertEquals(0, metrics.get("cluster_has_quorum"));
@@ -307,7 +307,7 @@ final class FailureIT {
         order.remove(active);
         order.add(1, active);
         Map<String, String> secrets =
-                new TreeMap<>(Map.of("cb1." + TestCluster.DOMAIN, secret1, "cb2." + TestCluster.DOMAIN, secret2));
+                new TreeMap<>(Map.of("cb1." + ProcessCluster.DOMAIN, secret1, "cb2." + ProcessCluster.DOMAIN, secret2));
         List<String> events = new CopyOnWriteArrayList<>();
         BridgeTrafficGenerator bridges = closing.add(new BridgeTrafficGenerator(
                 secrets, order.stream().map(FailureIT::components).toList(), 2, events::add));
@@ -343,6 +343,6 @@ final class FailureIT {
     }
 
     private static TestComponent bridge(NodeProcess node, String name, String secret) throws IOException {
-        return TestComponent.connect(components(node), name + "." + TestCluster.DOMAIN, secret);
+        return TestComponent.connect(components(node), name + "." + ProcessCluster.DOMAIN, secret);
     }
 }

@@ -28,7 +28,7 @@ final class FastClient implements AutoCloseable {
         Socket socket = new Socket(node.address(), node.clientPort());
         socket.setSoTimeout(90_000);
         client = new RawClient(socket);
-        String request = "<stream:stream to='" + TestCluster.DOMAIN
+        String request = "<stream:stream to='" + ProcessCluster.DOMAIN
                 + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>"
                 + "<authenticate xmlns='urn:xmpp:sasl:2' mechanism='" + mechanism + "'><initial-response>"
                 + Base64.getEncoder().encodeToString(bytes(initial)) + "</initial-response><user-agent id='phone'/>"

@@ -373,7 +373,7 @@ enum Fault {
             } finally {
                 clone.kill();
             }
-            TestCluster.delete(snapshot.files());
+            ProcessCluster.delete(snapshot.files());
         }
 
         @Override
@@ -429,7 +429,7 @@ enum Fault {
      * @param time the clock of node {@link #CLOCK}
      */
     record Environment(
-            TestCluster cluster,
+            ProcessCluster cluster,
             Namespaces network,
             Random random,
             FakeTime time,

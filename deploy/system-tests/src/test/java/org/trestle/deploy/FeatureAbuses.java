@@ -57,7 +57,7 @@ final class FeatureAbuses {
 
     /** A query with an index reads every earlier message. */
     static void queryArchives(HostileVisitor visitor) {
-        String room = visitor.uniqueName() + "@conference." + TestCluster.DOMAIN;
+        String room = visitor.uniqueName() + "@conference." + ProcessCluster.DOMAIN;
         String queries = iq(
                         "set",
                         room,
@@ -81,7 +81,7 @@ final class FeatureAbuses {
         visitor.repeat(1, once -> {
             RawClient client = visitor.loginAsSender();
             visitor.repeat(300, index -> {
-                String address = visitor.uniqueName() + "@" + TestCluster.DOMAIN;
+                String address = visitor.uniqueName() + "@" + ProcessCluster.DOMAIN;
                 client.write(iq(
                                 "set",
                                 null,
@@ -95,7 +95,7 @@ final class FeatureAbuses {
                                         + "'/>")
                         + iq(
                                 "get",
-                                "upload." + TestCluster.DOMAIN,
+                                "upload." + ProcessCluster.DOMAIN,
                                 "<request xmlns='urn:xmpp:http:upload:0' filename='a' size='1000000'/>"));
             });
         });
@@ -103,7 +103,7 @@ final class FeatureAbuses {
 
     /** Subscribes many sessions to a node of the PubSub service, and publishes large items to it. */
     static void multiplyNotifications(HostileVisitor visitor) {
-        String service = "pubsub." + TestCluster.DOMAIN;
+        String service = "pubsub." + ProcessCluster.DOMAIN;
         String node = " node='" + visitor.uniqueName() + "'";
         visitor.repeat(1, once -> {
             RawClient owner = visitor.login();
@@ -133,7 +133,7 @@ final class FeatureAbuses {
         assertTrue(handlers.size() > 40, "the limits page lists the handlers");
         for (MatchResult handler : handlers) {
             String to = handler.group(4).equals("server")
-                    ? TestCluster.DOMAIN
+                    ? ProcessCluster.DOMAIN
                     : handler.group(4).equals("account") ? null : BystanderFeatures.PUBLISHER;
             requests.append(iq(handler.group(1), to, "<" + handler.group(2) + " xmlns='" + handler.group(3) + "'/>"));
         }
@@ -141,7 +141,7 @@ final class FeatureAbuses {
                 .results()
                 .forEach(service -> requests.append(iq(
                         "get",
-                        service.group(1) + "." + TestCluster.DOMAIN,
+                        service.group(1) + "." + ProcessCluster.DOMAIN,
                         "<query xmlns='http://jabber.org/protocol/disco#items'/>")));
         String burst =
                 requests.append("<active xmlns='urn:xmpp:csi:0'/>").toString().repeat(20);
@@ -181,7 +181,7 @@ final class FeatureAbuses {
                     200,
                     guess -> client.write(iq(
                             "set",
-                            TestCluster.DOMAIN,
+                            ProcessCluster.DOMAIN,
                             "<admit xmlns='urn:trestle:calls:0' call='" + (100_000 + guess) + "'/>")));
         });
     }

@@ -39,16 +39,16 @@ import org.trestle.testing.SeaweedFs;
 @Tag("system")
 final class FileTransferIT {
     private static final String PASSWORD = "green tea 42";
-    private static final String ANN = "ann@" + TestCluster.DOMAIN;
+    private static final String ANN = "ann@" + ProcessCluster.DOMAIN;
 
     private final TestResources closing = new TestResources();
     private final byte[] content = new byte[12 << 20];
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeAll
     void start() throws Exception {
         new Random(363).nextBytes(content);
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         closing.add(cluster);
         cluster.form();
         cluster.addUser("ann", PASSWORD);
@@ -62,12 +62,13 @@ final class FileTransferIT {
     private RawClient login(int node) throws IOException {
         RawClient client = RawClient.tls(cluster.node(node), "127.0.0.1");
         closing.add(client);
-        client.login(TestCluster.DOMAIN, "ann", PASSWORD);
+        client.login(ProcessCluster.DOMAIN, "ann", PASSWORD);
         return client;
     }
 
     private static String ask(RawClient client, String type, String subdomain, String payload) throws IOException {
-        client.write("<iq type='" + type + "' id='q' to='" + subdomain + TestCluster.DOMAIN + "'>" + payload + "</iq>");
+        client.write(
+                "<iq type='" + type + "' id='q' to='" + subdomain + ProcessCluster.DOMAIN + "'>" + payload + "</iq>");
         return client.await("(?s)<iq [^>]*/>|<iq .*?</iq>");
     }
 
@@ -125,7 +126,8 @@ final class FileTransferIT {
         RawClient ann = login(1);
         String items = ask(ann, "get", "", "<query xmlns='http://jabber.org/protocol/disco#items'/>");
         assertTrue(
-                items.contains("upload." + TestCluster.DOMAIN) && items.contains("proxy." + TestCluster.DOMAIN), items);
+                items.contains("upload." + ProcessCluster.DOMAIN) && items.contains("proxy." + ProcessCluster.DOMAIN),
+                items);
         assertTrue(ask(ann, "get", "upload.", "<query xmlns='http://jabber.org/protocol/disco#info'/>")
                 .contains("<value>104857616</value>"));
         for (Map.Entry<String, String> size : Map.of(
@@ -147,10 +149,10 @@ final class FileTransferIT {
                     "<request xmlns='urn:xmpp:http:upload:0' filename='a' size='" + size.getKey() + "'/>");
             assertTrue(reply.contains(size.getValue()), reply);
         }
-        cluster.node(1).command("xmpp", "anonymous", "enable", TestCluster.DOMAIN);
-        cluster.node(1).command("xmpp", "reach", "open", TestCluster.DOMAIN, "all");
+        cluster.node(1).command("xmpp", "anonymous", "enable", ProcessCluster.DOMAIN);
+        cluster.node(1).command("xmpp", "reach", "open", ProcessCluster.DOMAIN, "all");
         try (RawClient guest = RawClient.tls(cluster.node(2), "127.0.0.1")) {
-            guest.login(TestCluster.DOMAIN, null, "");
+            guest.login(ProcessCluster.DOMAIN, null, "");
             assertTrue(ask(guest, "get", "upload.", "<request xmlns='urn:xmpp:http:upload:0' filename='a' size='1'/>")
                     .contains("<forbidden"));
             assertTrue(ask(guest, "get", "proxy.", "<query xmlns='http://jabber.org/protocol/bytestreams'/>")
@@ -191,7 +193,7 @@ final class FileTransferIT {
         cluster.addUser("bob", PASSWORD);
         RawClient bob = RawClient.tls(cluster.node(1), "127.0.0.1");
         closing.add(bob);
-        bob.login(TestCluster.DOMAIN, "bob", PASSWORD);
+        bob.login(ProcessCluster.DOMAIN, "bob", PASSWORD);
         RawClient ann = login(3);
         String hash = HexFormat.of()
                 .formatHex(MessageDigest.getInstance("SHA-1").digest(("s2" + ann.jid() + bob.jid()).getBytes(UTF_8)));
@@ -207,7 +209,7 @@ final class FileTransferIT {
             requester.getOutputStream().write(1);
             assertEquals(1, target.getInputStream().read());
 
-            cluster.node(3).command("xmpp", "user", "revoke", "bob@" + TestCluster.DOMAIN);
+            cluster.node(3).command("xmpp", "user", "revoke", "bob@" + ProcessCluster.DOMAIN);
             requester.getOutputStream().write(2);
             assertThrows(SocketException.class, () -> target.getInputStream().read());
         }

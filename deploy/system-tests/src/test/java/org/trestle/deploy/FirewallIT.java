@@ -24,7 +24,7 @@ final class FirewallIT {
 
     private final TestResources closing = new TestResources();
     private Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private FakeTime time;
 
     @BeforeEach
@@ -36,7 +36,7 @@ final class FirewallIT {
             return;
         }
         time = closing.add(new FakeTime());
-        cluster = closing.add(TestCluster.of(
+        cluster = closing.add(ProcessCluster.of(
                         5222,
                         network::address,
                         node -> Stream.concat(

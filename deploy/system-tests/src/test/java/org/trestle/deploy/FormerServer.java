@@ -14,7 +14,7 @@ import org.trestle.deploy.bench.ServerProcess;
 final class FormerServer implements AutoCloseable {
     static final List<String> USERS = List.of("alice", "bob", "carol");
 
-    private static final String DOMAIN = TestCluster.DOMAIN;
+    private static final String DOMAIN = ProcessCluster.DOMAIN;
 
     private final Path directory;
     private final int port;

@@ -34,19 +34,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 final class GatewaysIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final String DOMAIN = TestCluster.DOMAIN;
+    private static final String DOMAIN = ProcessCluster.DOMAIN;
     private static final String LOOPBACK = "127.0.0.1";
     private static final String SECRET = "a-secret-for-this-test";
     private static final String PASSWORD = "a password that is good";
 
     private final List<Process> programs = new ArrayList<>();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private NodeProcess node;
 
     @BeforeAll
     @Timeout(200)
     void start() throws IOException {
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.start();
         node.awaitConsole();

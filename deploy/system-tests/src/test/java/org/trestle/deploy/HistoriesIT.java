@@ -82,8 +82,8 @@ final class HistoriesIT {
         history = closing.add(new HistoryFile(file));
         content = new StoredContent(history, seed);
         FakeTime time = closing.add(new FakeTime());
-        TestCluster cluster =
-                closing.add(TestCluster.of(5222, network::address, node -> wrapper(network.wrapper(node), node, time)));
+        ProcessCluster cluster = closing.add(
+                ProcessCluster.of(5222, network::address, node -> wrapper(network.wrapper(node), node, time)));
         NodeDisks disks = new NodeDisks(cluster, faults(), random, closing);
         cluster.nodes().forEach(node -> node.configure(DEFAULTS));
         cluster.form();
@@ -106,11 +106,11 @@ final class HistoriesIT {
                 : network;
     }
 
-    private Rollback populate(TestCluster cluster) {
+    private Rollback populate(ProcessCluster cluster) {
         Map<String, String> passwords = new LinkedHashMap<>();
         for (String name : USERS) {
             cluster.addUser(name, "password of " + name);
-            passwords.put(name + "@" + TestCluster.DOMAIN, "password of " + name);
+            passwords.put(name + "@" + ProcessCluster.DOMAIN, "password of " + name);
         }
         cluster.addUser(StoredContent.USER, StoredContent.PASSWORD);
         if (faults().contains(Fault.BLACKOUT)) {
@@ -123,7 +123,7 @@ final class HistoriesIT {
                 .toList();
         userTraffic = closing.add(new UserTrafficGenerator(passwords, ROOM, clients, line -> {}, history));
         rover = closing.add(
-                new JidConflictSimulator("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
+                new JidConflictSimulator("rover@" + ProcessCluster.DOMAIN, "password of rover", clients, history));
         writes = new OperatorWriteSimulator(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(500), history);
         return new Rollback(
@@ -133,10 +133,10 @@ final class HistoriesIT {
                 history);
     }
 
-    private JoinLeaveRoomClient visitor(TestCluster cluster, String name, List<InetSocketAddress> nodes) {
+    private JoinLeaveRoomClient visitor(ProcessCluster cluster, String name, List<InetSocketAddress> nodes) {
         cluster.addUser(name, "password of " + name);
-        return closing.add(
-                new JoinLeaveRoomClient(name + "@" + TestCluster.DOMAIN, "password of " + name, ROOM, nodes, history));
+        return closing.add(new JoinLeaveRoomClient(
+                name + "@" + ProcessCluster.DOMAIN, "password of " + name, ROOM, nodes, history));
     }
 
     @AfterEach

@@ -87,9 +87,9 @@ final class HostAddressesIT {
                 () -> output(one, "xmpp", "alarms"),
                 () -> !output(one, "xmpp", "alarms").contains("cannot reach"));
 
-        one.command("xmpp", "domain", TestCluster.DOMAIN);
+        one.command("xmpp", "domain", ProcessCluster.DOMAIN);
         one.commandWithInput(
-                "alice's password\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
+                "alice's password\n", "xmpp", "user", "add", "alice@" + ProcessCluster.DOMAIN, "--password-file", "-");
         TestClient alice = closing.add(TestClient.login(one, "alice", "alice's password", "desk"));
         AdvertisedRelays relays = AdvertisedRelays.of(alice);
         AdvertisedRelays.Service relay = relays.await(1).get(0);
@@ -154,7 +154,7 @@ final class HostAddressesIT {
         }
         NodeProcess one = start(1);
         NodeProcess two = start(2);
-        one.command("xmpp", "domain", TestCluster.DOMAIN);
+        one.command("xmpp", "domain", ProcessCluster.DOMAIN);
         assertEquals("[fd00:7::1]:5224", join(one, two));
         awaitOutput(two, "2 of 2 up", "xmpp", "cluster", "status");
         awaitOutput(two, "the relay is offered at fd00:7::2 on eth0", "xmpp", "doctor");
@@ -167,7 +167,7 @@ final class HostAddressesIT {
     void anEdgeFollowsItsHostAndItsPublicName() throws Exception {
         network.addDefaultRoute(2);
         NodeProcess node = start(1);
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         Path config = scratch.resolve("edge.conf");
         String[] instructions = Shell.run(edge(
                                 "init",

@@ -71,7 +71,7 @@ final class HostileClientsIT {
     private final TestResources closing = new TestResources();
     private final ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_VISITORS);
     private final List<HostileVisitor.LinkGuest> linkGuests = new ArrayList<>();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private int serverPort;
     private String focusPassword;
 
@@ -111,7 +111,7 @@ final class HostileClientsIT {
         addLinkGuests();
         // Visitors ignore refusals, so they would not notice that the hostile server is never admitted.
         try (RawClient stream = RawClient.server(cluster.node(2), serverPort, "127.0.0.1")) {
-            MockRemoteServer.authenticate(stream, "s0." + RemoteAbuses.DOMAIN, TestCluster.DOMAIN);
+            MockRemoteServer.authenticate(stream, "s0." + RemoteAbuses.DOMAIN, ProcessCluster.DOMAIN);
         }
 
         List<Future<?>> visits = new ArrayList<>();
@@ -210,7 +210,7 @@ final class HostileClientsIT {
     }
 
     private void formCluster() throws IOException {
-        cluster = closing.add(TestCluster.onLoopback());
+        cluster = closing.add(ProcessCluster.onLoopback());
         serverPort =
                 Ports.free(1, cluster.nodes().stream().map(NodeProcess::address).toList());
         for (NodeProcess node : cluster.nodes()) {
@@ -231,7 +231,7 @@ final class HostileClientsIT {
                         "xmpp",
                         "user",
                         "add",
-                        "admin@" + TestCluster.DOMAIN,
+                        "admin@" + ProcessCluster.DOMAIN,
                         "--admin",
                         "--password-file",
                         "-");
@@ -277,14 +277,14 @@ final class HostileClientsIT {
         HostileVisitor.ACCOUNTS.forEach(name -> cluster.addUser(name, HostileVisitor.PASSWORD));
         cluster.addUser(HostileVisitor.ACCOMPLICE, HostileVisitor.PASSWORD);
         try (RawClient admin = RawClient.tls(cluster.node(1), "127.0.0.1")) {
-            admin.login(TestCluster.DOMAIN, "admin", "admin");
-            String command = "<iq type='set' id='add' to='" + TestCluster.DOMAIN + "'><command "
+            admin.login(ProcessCluster.DOMAIN, "admin", "admin");
+            String command = "<iq type='set' id='add' to='" + ProcessCluster.DOMAIN + "'><command "
                     + "xmlns='http://jabber.org/protocol/commands' node='http://jabber.org/protocol/admin#add-user'";
             for (String name : HostileVisitor.GUESTS) {
                 admin.write(command + "/></iq>");
                 String session = RawClient.attribute(admin.await("(?s)<iq.*?</iq>"), "sessionid");
                 admin.write(command + " sessionid='" + session + "'><x xmlns='jabber:x:data' type='submit'>"
-                        + field("accountjid", name + "@" + TestCluster.DOMAIN)
+                        + field("accountjid", name + "@" + ProcessCluster.DOMAIN)
                         + field("password", HostileVisitor.PASSWORD)
                         + field("password-verify", HostileVisitor.PASSWORD)
                         + field("x-expiry", "86400") + "</x></command></iq>");
@@ -307,7 +307,7 @@ final class HostileClientsIT {
         // Visitors ignore refusals, so they would not notice credentials that never work.
         try (RawClient guest = RawClient.tls(node, "127.0.0.1")) {
             guest.login(
-                    TestCluster.DOMAIN,
+                    ProcessCluster.DOMAIN,
                     linkGuests.get(0).name(),
                     linkGuests.get(0).password());
         }
@@ -324,7 +324,7 @@ final class HostileClientsIT {
     }
 
     private void deleteUser(String name) {
-        cluster.node(1).command("xmpp", "user", "del", name + "@" + TestCluster.DOMAIN);
+        cluster.node(1).command("xmpp", "user", "del", name + "@" + ProcessCluster.DOMAIN);
     }
 
     private static List<Visit> plan() {

@@ -132,7 +132,7 @@ final class HostileVisitor implements AutoCloseable {
         RawClient stream = connect(target, target.componentPort());
         stream.write(
                 "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' to='"
-                        + ServiceAbuses.GATEWAY + "." + TestCluster.DOMAIN + "'>");
+                        + ServiceAbuses.GATEWAY + "." + ProcessCluster.DOMAIN + "'>");
         String id = RawClient.attribute(stream.await("<stream:stream [^>]*>"), "id");
         stream.write("<handshake>" + Hashing.sha1().hashString(id + PASSWORD, StandardCharsets.UTF_8) + "</handshake>");
         stream.await("<handshake");
@@ -157,7 +157,7 @@ final class HostileVisitor implements AutoCloseable {
     /** Opens a session of a local account, for what this visitor's own identity may not do. */
     RawClient loginAsAccomplice() throws IOException {
         RawClient client = connectToClientPort();
-        client.login(TestCluster.DOMAIN, ACCOMPLICE, PASSWORD);
+        client.login(ProcessCluster.DOMAIN, ACCOMPLICE, PASSWORD);
         return client;
     }
 
@@ -183,12 +183,12 @@ final class HostileVisitor implements AutoCloseable {
         RawClient client = connect(node, node.clientPort());
         switch (identity) {
             case ANONYMOUS -> client.login(ANONYMOUS_DOMAIN, null, "");
-            case GUEST -> client.login(TestCluster.DOMAIN, pick(GUESTS), PASSWORD);
+            case GUEST -> client.login(ProcessCluster.DOMAIN, pick(GUESTS), PASSWORD);
             case LINK_GUEST -> {
                 LinkGuest guest = pick(site.linkGuests());
-                client.login(TestCluster.DOMAIN, guest.name(), guest.password());
+                client.login(ProcessCluster.DOMAIN, guest.name(), guest.password());
             }
-            case ACCOUNT -> client.login(TestCluster.DOMAIN, pick(ACCOUNTS), PASSWORD);
+            case ACCOUNT -> client.login(ProcessCluster.DOMAIN, pick(ACCOUNTS), PASSWORD);
             case UNAUTHENTICATED, REMOTE, GATEWAY -> throw new IllegalStateException("this visitor has no credentials");
         }
         return client;

@@ -26,15 +26,15 @@ import org.trestle.feature.groups.Group;
 @Timeout(600)
 @Tag("system")
 final class InvitationsIT {
-    private static final String DOMAIN = TestCluster.DOMAIN;
+    private static final String DOMAIN = ProcessCluster.DOMAIN;
     private static final String PASSWORD = "a-long-password";
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private NodeProcess node;
 
     @BeforeAll
     void start() throws IOException {
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.configure("trestle.clients.plain-on-loopback = true");
         node.start();

@@ -57,11 +57,11 @@ final class JanusBridgeIT {
         }
         String options = "trestle.bridge { media = janus, janus = \"" + program + "\" }";
         try (IsolatedHost host = new IsolatedHost();
-                TestCluster cluster = TestCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())
+                ProcessCluster cluster = ProcessCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())
                         .withCheapJava()) {
             cluster.node(1).start();
             cluster.node(1).awaitConsole();
-            cluster.node(1).command("xmpp", "domain", TestCluster.DOMAIN);
+            cluster.node(1).command("xmpp", "domain", ProcessCluster.DOMAIN);
             NodeProcess node = cluster.node(1);
             try (BridgeProcess failing = new BridgeProcess(node, "bridge1", options, host.wrapper());
                     BridgeProcess other =

@@ -26,7 +26,7 @@ final class KeycloakIT {
     void peopleSignInSurviveAFaultOfTheProviderAndLoseAccessWhenTheyLeave(@TempDir Path directory) throws Exception {
         Programs.need("openssl", "curl", "tar");
         try (Keycloak keycloak = new Keycloak(directory);
-                TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
+                ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             String origin = "https://" + node.address() + ":" + node.sharedPort();
             keycloak.createRealm(origin + "/sso/callback", PEOPLE);
@@ -34,7 +34,7 @@ final class KeycloakIT {
             node.configure("trestle.outbound.bundle = \"" + keycloak.certificate() + "\"");
             node.start();
             node.awaitConsole();
-            node.command("xmpp", "domain", TestCluster.DOMAIN);
+            node.command("xmpp", "domain", ProcessCluster.DOMAIN);
             Await.untilTrue(Await.TIMEOUT, () -> "the node serves", node::listens);
             node.commandWithInput("the local password\n", "user", "add", "admin", "admin", "--password-file", "-");
             node.commandWithInput(
@@ -61,7 +61,7 @@ final class KeycloakIT {
             assertTrue(trial.find());
             assertContains(
                     keycloak.signIn("alice", origin + trial.group()),
-                    "Account: alice@" + TestCluster.DOMAIN + " (would be created)\nRole: admin\nRefresh token: yes");
+                    "Account: alice@" + ProcessCluster.DOMAIN + " (would be created)\nRole: admin\nRefresh token: yes");
 
             Map<String, String> passwords = new HashMap<>();
             for (String name : PEOPLE) {

@@ -57,7 +57,7 @@ final class Kubernetes implements AutoCloseable {
                 "env",
                 "HOME=" + state,
                 "KUBECONFIG=" + state.resolve("kubeconfig"),
-                "DOMAIN=" + TestCluster.DOMAIN));
+                "DOMAIN=" + ProcessCluster.DOMAIN));
         line.addAll(List.of(command));
         return line;
     }

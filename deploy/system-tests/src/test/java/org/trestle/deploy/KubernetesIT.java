@@ -69,13 +69,13 @@ final class KubernetesIT {
     podSecurityContext: {runAsUser: 1000680000, fsGroup: 1000680000}
     # All pods share the cores of one host, which can pause them for seconds.
     configuration: "trestle.cluster { election = 2 s, lease = 10 s, submit = 30 s }"
-    """.formatted(TestCluster.DOMAIN, image, NodeProcess.CHEAP_JAVA));
+    """.formatted(ProcessCluster.DOMAIN, image, NodeProcess.CHEAP_JAVA));
 
         helm();
         awaitMembers(3);
         service = kubernetes.kubectl("get service calls -o jsonpath={.spec.clusterIP}");
         for (String user : List.of("alice", "bob")) {
-            shell("echo secret | xmpp user add " + user + "@" + TestCluster.DOMAIN + " --password-file -");
+            shell("echo secret | xmpp user add " + user + "@" + ProcessCluster.DOMAIN + " --password-file -");
         }
         chat = new ProcessBuilder(kubernetes.inside(
                         Programs.PYTHON,

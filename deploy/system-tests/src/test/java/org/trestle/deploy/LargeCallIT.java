@@ -42,7 +42,7 @@ final class LargeCallIT {
         PageScript.need();
         Programs.need("janus");
         try (IsolatedHost host = new IsolatedHost();
-                TestCluster cluster = TestCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())
+                ProcessCluster cluster = ProcessCluster.of(15_000, i -> "127.0.0." + i, i -> host.wrapper())
                         .withCheapJava()) {
             if ("default".equals(System.getProperty("trestle.timing"))) {
                 cluster.nodes().forEach(node -> node.configure(DEFAULT_TIMING));
@@ -53,7 +53,7 @@ final class LargeCallIT {
                 bridge.start();
                 cluster.addUser("ann", "password of Ann");
                 first.command(
-                        "space", "add", "All hands", "--call-id", CALL_ID, "--owner", "ann@" + TestCluster.DOMAIN);
+                        "space", "add", "All hands", "--call-id", CALL_ID, "--owner", "ann@" + ProcessCluster.DOMAIN);
                 bridge.awaitReady();
                 String status = first.list("bridge", "status");
                 assertTrue(status.contains("janus"), () -> status + bridge.log());
@@ -63,7 +63,8 @@ final class LargeCallIT {
         }
     }
 
-    private static List<String> runCall(IsolatedHost host, TestCluster cluster, BridgeProcess bridge) throws Exception {
+    private static List<String> runCall(IsolatedHost host, ProcessCluster cluster, BridgeProcess bridge)
+            throws Exception {
         Map<String, PageScript.Action> actions = new HashMap<>(Map.of(
                 "KILL JANUS", () -> assertTrue(bridge.janus().destroyForcibly()), "KILL THE BRIDGE", () -> {
                     ProcessHandle janus = bridge.janus();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs a node with the accounts of Debian's OpenLDAP server. */
 @Tag("system")
 final class LdapIT {
-    private static final String DOMAIN = TestCluster.DOMAIN;
+    private static final String DOMAIN = ProcessCluster.DOMAIN;
     private static final String PASSWORD = "Grüße, (*) \\ 1";
     private static final byte[] PHOTO = {-1, -40, -1, -32, 0, 16};
 
@@ -35,7 +35,7 @@ final class LdapIT {
     @Timeout(300)
     void usersComeFromOpenLdap(@TempDir Path directory) throws Exception {
         Programs.need("slapd", "ldapmodify", "openssl");
-        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava();
+        try (ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava();
                 Slapd slapd = new Slapd(directory)) {
             NodeProcess node = cluster.node(1);
             node.start();

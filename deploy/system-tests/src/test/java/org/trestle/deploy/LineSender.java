@@ -127,7 +127,7 @@ final class LineSender implements AutoCloseable {
                                 PASSWORD,
                                 "-u");
                 });
-        command.addAll(List.of(user + "@" + TestCluster.DOMAIN, recipient));
+        command.addAll(List.of(user + "@" + ProcessCluster.DOMAIN, recipient));
         if (library != Library.GO_SENDXMPP) {
             servers.forEach(server -> command.add(server.addressFor(library)));
         }

@@ -61,7 +61,7 @@ final class MachineFaultsIT {
             node.kill();
         }
         Shell.tryRun("umount", disk.toString());
-        TestCluster.delete(directory);
+        ProcessCluster.delete(directory);
     }
 
     private void first(String cause, String... before) throws Exception {

@@ -39,7 +39,7 @@ final class MachineRecoveryIT {
     Path directory;
 
     private final TestResources closing = new TestResources();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private HistoryFile history;
     private StoredContent content;
 
@@ -172,7 +172,7 @@ final class MachineRecoveryIT {
         List<String> hosts =
                 Stream.of(1, 2, 3, 9, 11, 12, 13).map(i -> "127.0.0." + i).toList();
         cluster = closing.add(
-                TestCluster.of(size, Ports.free(NodeProcess.PORTS, hosts), i -> hosts.get(i - 1), i -> List.of()));
+                ProcessCluster.of(size, Ports.free(NodeProcess.PORTS, hosts), i -> hosts.get(i - 1), i -> List.of()));
         for (int i = 0; i < options.length; i++) {
             cluster.node(i + 1).configure(options[i]);
         }

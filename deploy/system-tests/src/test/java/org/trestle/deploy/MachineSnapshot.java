@@ -24,7 +24,7 @@ record MachineSnapshot(NodeProcess node, Path files) {
     void restore() throws IOException, InterruptedException {
         Shell.run("find", node.directory().toString(), "!", "-type", "d", "-delete");
         Shell.run("cp", "-a", files + "/.", node.directory().toString());
-        TestCluster.delete(files.getParent());
+        ProcessCluster.delete(files.getParent());
     }
 
     /** Starts a machine from this snapshot at another address, and waits until it says that it is a clone. */

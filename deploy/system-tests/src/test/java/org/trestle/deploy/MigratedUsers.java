@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 
 /** Creates the data of three users on a former server, and checks later that their clients find the same data on Trestle. */
 final class MigratedUsers {
-    static final String ROOM = "team@conference." + TestCluster.DOMAIN;
+    static final String ROOM = "team@conference." + ProcessCluster.DOMAIN;
 
-    private static final String AT = "@" + TestCluster.DOMAIN;
+    private static final String AT = "@" + ProcessCluster.DOMAIN;
     private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
     private static final String MUC = "http://jabber.org/protocol/muc";
     private static final String DEVICES = "eu.siacs.conversations.axolotl.devicelist";
@@ -39,7 +39,7 @@ final class MigratedUsers {
     /** Sends stanzas, and returns what arrives until the server has handled them. */
     private String send(RawClient client, String stanzas) throws IOException {
         client.write(stanzas);
-        return request(client, "get", TestCluster.DOMAIN, "<ping xmlns='urn:xmpp:ping'/>");
+        return request(client, "get", ProcessCluster.DOMAIN, "<ping xmlns='urn:xmpp:ping'/>");
     }
 
     private static String field(String name, String value) {
@@ -141,7 +141,7 @@ final class MigratedUsers {
 
     private static RawClient login(NodeProcess node, String user) throws IOException {
         RawClient client = RawClient.tls(node, "127.0.0.1");
-        client.login(TestCluster.DOMAIN, user, FormerServer.password(user));
+        client.login(ProcessCluster.DOMAIN, user, FormerServer.password(user));
         return client;
     }
 

@@ -48,7 +48,7 @@ final class MigrationIT {
             "sr_group",
             "sr_user");
 
-    private static TestCluster cluster;
+    private static ProcessCluster cluster;
     private static NodeProcess node;
 
     private final MigratedUsers users = new MigratedUsers();
@@ -58,11 +58,11 @@ final class MigrationIT {
 
     @BeforeAll
     static void start() throws IOException {
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         node.command("xmpp", "cluster", "initialize");
         Await.untilTrue(
                 Await.TIMEOUT,
@@ -82,7 +82,7 @@ final class MigrationIT {
         node.tryCommand("xmpp", "group", "del", "Team");
         // A deletion is refused if it coincides with the keys that a PLAIN login adds in the background.
         for (String user : FormerServer.USERS) {
-            String jid = user + "@" + TestCluster.DOMAIN;
+            String jid = user + "@" + ProcessCluster.DOMAIN;
             Await.untilTrue(Await.TIMEOUT, node::tail, () -> {
                 node.tryCommand("xmpp", "user", "del", jid);
                 return !node.command("xmpp", "user", "list").contains(jid);
@@ -124,7 +124,7 @@ final class MigrationIT {
 
     private static void verifyGroup() throws IOException, InterruptedException {
         String group = xmpp("group", "show", "Team");
-        assertTrue(group.contains("alice@" + TestCluster.DOMAIN), group);
+        assertTrue(group.contains("alice@" + ProcessCluster.DOMAIN), group);
     }
 
     @Test
@@ -151,7 +151,7 @@ final class MigrationIT {
                 input { type = "internal"; path = "%s/data";
                   hosts = { ["%s"] = { "accounts", "roster", "private", "archive-archive", "pep-pubsub" } } }
                 output { type = "xep0227"; path = "%s" }
-                """.formatted(directory, TestCluster.DOMAIN, portable));
+                """.formatted(directory, ProcessCluster.DOMAIN, portable));
         // The migrator writes this format to the data directory that is named in its script.
         String script =
                 Files.readString(Path.of("/usr/bin/prosody-migrator")).replace("/var/lib/prosody", portable.toString());
@@ -225,7 +225,7 @@ final class MigrationIT {
         Path file = directory.resolve(accounts + ".xml");
         String key = Base64.getEncoder().encodeToString(new byte[20]);
         try (BufferedWriter out = Files.newBufferedWriter(file)) {
-            out.write("<server-data xmlns='urn:xmpp:pie:0'><host jid='" + TestCluster.DOMAIN + "'>");
+            out.write("<server-data xmlns='urn:xmpp:pie:0'><host jid='" + ProcessCluster.DOMAIN + "'>");
             for (int user = accounts; user < 2 * accounts; user++) {
                 out.write("<user name='u" + user
                         + "'><scram-credentials xmlns='urn:xmpp:pie:0#scram' mechanism='SCRAM-SHA-1'><iter-count>4096</iter-count><salt>"

@@ -10,13 +10,13 @@ import org.opentest4j.TestAbortedException;
 
 /** A correctly configured cluster of three nodes behind a 1:1 NAT without hairpinning, with split DNS. */
 final class NatSite implements AutoCloseable {
-    static final String JOIN_NAME = "join." + TestCluster.DOMAIN;
+    static final String JOIN_NAME = "join." + ProcessCluster.DOMAIN;
 
     /** The host behind the NAT that runs no node. */
     static final int EDGE_HOST = 4;
 
     final NatNetwork network;
-    final TestCluster cluster;
+    final ProcessCluster cluster;
     final ZoneServer internalZone;
     final ZoneServer publicZone;
 
@@ -32,7 +32,7 @@ final class NatSite implements AutoCloseable {
         }
         boolean isComplete = false;
         try {
-            cluster = resources.add(TestCluster.of(5222, network::privateAddress, network::onHost)
+            cluster = resources.add(ProcessCluster.of(5222, network::privateAddress, network::onHost)
                     .withCheapJava());
             internalZone = resources.add(new ZoneServer(network.testAddressInside()));
             publicZone = resources.add(new ZoneServer(network.testAddressOutside()));

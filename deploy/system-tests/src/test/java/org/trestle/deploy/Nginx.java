@@ -100,6 +100,6 @@ final class Nginx implements AutoCloseable {
     @Override
     public void close() throws IOException, InterruptedException {
         process.destroyForcibly().waitFor(60, TimeUnit.SECONDS);
-        TestCluster.delete(directory);
+        ProcessCluster.delete(directory);
     }
 }

@@ -51,7 +51,7 @@ final class NginxIT {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final List<JitsiParticipant> participants = new ArrayList<>();
     private @Nullable Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private Nginx nginx;
     private JitsiFocus focus;
     private JitsiParticipant ann;
@@ -82,14 +82,14 @@ final class NginxIT {
         chat.scheduleWithFixedDelay(this::chat, 0, CHAT_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private TestCluster newCluster() throws IOException, InterruptedException {
+    private ProcessCluster newCluster() throws IOException, InterruptedException {
         try {
             Namespaces opened = closing.add(Namespaces.open());
             network = opened;
-            return TestCluster.of(5222, opened::address, opened::wrapper).withCheapJava();
+            return ProcessCluster.of(5222, opened::address, opened::wrapper).withCheapJava();
         } catch (IOException notPermitted) {
             System.out.println("the nodes run on loopback, without network namespaces: " + notPermitted.getMessage());
-            return TestCluster.onLoopback().withCheapJava();
+            return ProcessCluster.onLoopback().withCheapJava();
         }
     }
 

@@ -14,13 +14,13 @@ final class NodeDisks {
     private static final int SMALL_DISK_MIB = 500;
     private static final int DISK_MIB = 2048;
 
-    private final TestCluster cluster;
+    private final ProcessCluster cluster;
 
     /** The disks of each node, in the order in which they are mounted. */
     private final Map<Integer, List<LoopDisk>> disks = new HashMap<>();
 
     /** Mounts the disks, before the nodes start. */
-    NodeDisks(TestCluster cluster, List<Fault> faults, Random random, TestResources closing)
+    NodeDisks(ProcessCluster cluster, List<Fault> faults, Random random, TestResources closing)
             throws IOException, InterruptedException {
         this.cluster = cluster;
         boolean losesPower = faults.contains(Fault.POWER_CUT) || faults.contains(Fault.BLACKOUT);

@@ -35,11 +35,11 @@ class OtherClientsIT {
     private static final Path PYTHON_SCRIPTS =
             Path.of("system-tests/src/test/python").toAbsolutePath();
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeAll
     @Timeout(400)
-    void addAccounts(TestCluster shared) {
+    void addAccounts(ProcessCluster shared) {
         cluster = shared;
         cluster.addUser("tina", "tina's password");
         cluster.addUser("rob", "rob's password");
@@ -103,9 +103,9 @@ class OtherClientsIT {
                             "conversation.mjs",
                             node.address(),
                             Integer.toString(node.clientPort()),
-                            TestCluster.DOMAIN,
+                            ProcessCluster.DOMAIN,
                             "jane",
-                            "rob@" + TestCluster.DOMAIN)
+                            "rob@" + ProcessCluster.DOMAIN)
                     .directory(SCRIPTS.toFile());
             List<String> output = run(builder, "jane's password");
             assertEquals(
@@ -148,8 +148,8 @@ class OtherClientsIT {
                             PYTHON_SCRIPTS.resolve("conversation.py").toString(),
                             node.address(),
                             Integer.toString(node.clientPort()),
-                            "dave@" + TestCluster.DOMAIN,
-                            "rob@" + TestCluster.DOMAIN,
+                            "dave@" + ProcessCluster.DOMAIN,
+                            "rob@" + ProcessCluster.DOMAIN,
                             node.directory().resolve("tls/self.crt").toString()),
                     "dave's password");
             assertEquals(List.of("login", "roster", "message", "end"), steps(output), output.toString());
@@ -167,7 +167,7 @@ class OtherClientsIT {
                 Programs.PYTHON, PYTHON_SCRIPTS.resolve("stored_data.py").toString()));
         for (NodeProcess node : List.of(cluster.node(1), cluster.node(3))) {
             cluster.addUser("user-of-" + node.name(), "a shared password");
-            command.add("user-of-" + node.name() + "@" + TestCluster.DOMAIN);
+            command.add("user-of-" + node.name() + "@" + ProcessCluster.DOMAIN);
             command.add(node.address() + ":" + node.clientPort());
             command.add(node.directory().resolve("tls/self.crt").toString());
         }
@@ -196,20 +196,20 @@ class OtherClientsIT {
             terminal.awaitReceived("jabber:iq:roster");
             terminal.type("/carbons on");
             terminal.awaitSent("urn:xmpp:carbons:2");
-            terminal.type("/roster add rob@" + TestCluster.DOMAIN + " Robert");
+            terminal.type("/roster add rob@" + ProcessCluster.DOMAIN + " Robert");
             terminal.awaitReceived("name=['\"]Robert['\"]");
-            terminal.type("/sub request rob@" + TestCluster.DOMAIN);
+            terminal.type("/sub request rob@" + ProcessCluster.DOMAIN);
             terminal.awaitReceived("subscription=['\"](to|both)['\"]");
-            terminal.awaitReceived("<presence [^>]*from=['\"]rob@" + TestCluster.DOMAIN + "/desk");
-            terminal.type("/msg rob@" + TestCluster.DOMAIN + " typed in a terminal");
+            terminal.awaitReceived("<presence [^>]*from=['\"]rob@" + ProcessCluster.DOMAIN + "/desk");
+            terminal.type("/msg rob@" + ProcessCluster.DOMAIN + " typed in a terminal");
             rob.awaitBody("typed in a terminal");
             terminal.awaitReceived("you said: typed in a terminal");
-            phone.message("rob@" + TestCluster.DOMAIN, "from the phone");
+            phone.message("rob@" + ProcessCluster.DOMAIN, "from the phone");
             terminal.awaitReceived("<sent xmlns=['\"]urn:xmpp:carbons:2['\"].*from the phone");
             terminal.type("/quit");
             terminal.awaitEnd();
         } finally {
-            TestCluster.delete(home);
+            ProcessCluster.delete(home);
         }
     }
 }

@@ -120,7 +120,7 @@ final class OutsideDiagnosisIT {
     void aCallBridgeHasTheSecretOfAnother() throws Exception {
         String secret = site.cluster.addBridge("cb1");
         String other = site.cluster.addBridge("cb3");
-        String jid = "cb1." + TestCluster.DOMAIN;
+        String jid = "cb1." + ProcessCluster.DOMAIN;
         assertThrows(IOException.class, () -> TestComponent.connect(site.cluster.components(1), jid, other));
         first("cb3");
         assertContains(doctor().text(), "FAILURE: the call bridge " + jid);
@@ -200,7 +200,7 @@ final class OutsideDiagnosisIT {
                 node.command("probe", "evidence"),
                 "TCP port 5222 of node2 accepted a connection from " + network.outsideHostAddress());
         assertContains(
-                site.probe(TestCluster.DOMAIN).text(),
+                site.probe(ProcessCluster.DOMAIN).text(),
                 "SUCCESS: UDP port 3478 of the relay " + network.publicAddress(3) + " answers",
                 "NOT VERIFIED: the relay ports of " + network.publicAddress(3) + " were not tested");
     }
@@ -257,7 +257,7 @@ final class OutsideDiagnosisIT {
         assertContains(records.text(), "NOT VERIFIED: node3 did not answer");
         assertEquals(1, records.exit());
 
-        TestCluster.delete(third.directory());
+        ProcessCluster.delete(third.directory());
         third.start();
         third.awaitConsole();
         site.cluster.join(third, node);

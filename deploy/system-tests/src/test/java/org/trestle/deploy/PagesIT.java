@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Timeout;
 final class PagesIT {
     private static final String PASSWORD = "admin's password";
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeEach
     void programs() throws IOException {
         PageScript.need();
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
     }
 
     @AfterEach
@@ -39,7 +39,7 @@ final class PagesIT {
                 "xmpp",
                 "user",
                 "add",
-                "admin@" + TestCluster.DOMAIN,
+                "admin@" + ProcessCluster.DOMAIN,
                 "--admin",
                 "--password-file",
                 "-");
@@ -50,9 +50,10 @@ final class PagesIT {
         NodeProcess node = cluster.node(1);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         node.commandWithInput(PASSWORD + "\n", "user", "add", "admin", "admin", "--password-file", "-");
-        node.commandWithInput("secret\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
+        node.commandWithInput(
+                "secret\n", "xmpp", "user", "add", "alice@" + ProcessCluster.DOMAIN, "--password-file", "-");
         String resource = "<img src=x onerror=alert(1)>";
         try (TestClient alice = TestClient.login(node, "alice", "secret", resource)) {
             assertEquals(

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 final class PartitionIT {
     private final TestResources closing = new TestResources();
     private Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeAll
     @Timeout(400)
@@ -39,7 +39,7 @@ final class PartitionIT {
             abort("SKIPPED: network namespaces cannot be made here: " + notPermitted.getMessage());
         }
         cluster = closing.add(
-                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+                ProcessCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
@@ -96,7 +96,7 @@ final class PartitionIT {
         assertFalse(users.contains("minority@"), users);
         for (NodeProcess node : cluster.nodes()) {
             assertEquals(users, node.list("xmpp", "user", "list"));
-            assertEquals(3, TestCluster.peers(cluster.status(node)).size());
+            assertEquals(3, ProcessCluster.peers(cluster.status(node)).size());
         }
     }
 

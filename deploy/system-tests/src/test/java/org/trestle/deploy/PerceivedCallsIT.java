@@ -33,7 +33,7 @@ final class PerceivedCallsIT {
 
     private static IsolatedHost server;
     private static IsolatedHost guest;
-    private static TestCluster cluster;
+    private static ProcessCluster cluster;
 
     @BeforeAll
     static void start() throws Exception {
@@ -46,7 +46,7 @@ final class PerceivedCallsIT {
                 + "; ip address add 10.78.0.1/24 dev guest; ip link set guest up");
         guest.run("ip link delete lan; ip address add 10.78.0.10/24 dev uplink; ip link set uplink up;"
                 + " ip route add default via 10.78.0.1");
-        cluster = TestCluster.of(15_000, i -> "10.77.0." + i, i -> server.wrapper())
+        cluster = ProcessCluster.of(15_000, i -> "10.77.0." + i, i -> server.wrapper())
                 .withCheapJava();
         if ("default".equals(System.getProperty("trestle.timing"))) {
             cluster.nodes().forEach(node -> node.configure(DEFAULT_TIMING));
@@ -78,7 +78,7 @@ final class PerceivedCallsIT {
     private static String addSpace(String name, String callId, String... options) {
         NodeProcess first = cluster.node(1);
         List<String> words = new ArrayList<>(
-                List.of("space", "add", name, "--call-id", callId, "--owner", "ann@" + TestCluster.DOMAIN));
+                List.of("space", "add", name, "--call-id", callId, "--owner", "ann@" + ProcessCluster.DOMAIN));
         words.addAll(List.of(options));
         String space = first.command(words.toArray(String[]::new));
         return "https://" + first.address() + ":" + first.sharedPort() + "/join/" + callId

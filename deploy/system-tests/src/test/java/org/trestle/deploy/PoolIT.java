@@ -70,7 +70,7 @@ final class PoolIT {
     private final Set<Integer> movedCalls = ConcurrentHashMap.newKeySet();
     private final AtomicInteger receivedJoins = new AtomicInteger();
     private Namespaces network;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private RoomServiceCalls calls;
 
     @BeforeAll
@@ -79,7 +79,7 @@ final class PoolIT {
         Programs.needPythonModule("slixmpp");
         network = closing.add(Namespaces.open());
         cluster = closing.add(
-                TestCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
+                ProcessCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.nodes().forEach(node -> node.java("-Xmx512m"));
         cluster.form();
         for (String bridge : List.of(ROOMS, GUESTS)) {
@@ -156,13 +156,13 @@ final class PoolIT {
 
     private void startCalls() throws IOException {
         String accounts = IntStream.range(0, ACCOUNTS)
-                .mapToObj(i -> "u" + i + "@" + TestCluster.DOMAIN + "," + XmppBenchmarkServer.PASSWORD + "\n")
+                .mapToObj(i -> "u" + i + "@" + ProcessCluster.DOMAIN + "," + XmppBenchmarkServer.PASSWORD + "\n")
                 .collect(Collectors.joining());
         cluster.node(1).commandWithInput(accounts, "xmpp", "user", "import", "users.csv");
         machines.forEach(each -> each.awaitState(ROOMS, "active"));
         List<ClientEndpoint> nodes = cluster.nodes().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))
-                .map(address -> new ClientEndpoint(address, TestCluster.DOMAIN, ClientTransport.TLS, ACCOUNTS))
+                .map(address -> new ClientEndpoint(address, ProcessCluster.DOMAIN, ClientTransport.TLS, ACCOUNTS))
                 .toList();
         calls = closing.add(new RoomServiceCalls(nodes, addressOf(ROOMS)));
         long start = System.nanoTime();
@@ -258,7 +258,7 @@ final class PoolIT {
     }
 
     private static String addressOf(String bridge) {
-        return bridge + "." + TestCluster.DOMAIN;
+        return bridge + "." + ProcessCluster.DOMAIN;
     }
 
     private static <T> CompletableFuture<T> inBackground(Supplier<T> task) {

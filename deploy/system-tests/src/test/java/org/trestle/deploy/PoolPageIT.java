@@ -32,11 +32,11 @@ final class PoolPageIT {
     void anOperatorSetsUpAndDrainsAPool() throws Exception {
         PageScript.need();
         Programs.needPythonModule("slixmpp");
-        TestCluster cluster = closing.add(TestCluster.onLoopback().withCheapJava());
+        ProcessCluster cluster = closing.add(ProcessCluster.onLoopback().withCheapJava());
         node = cluster.node(1);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         node.commandWithInput(PASSWORD + "\n", "user", "add", "admin", "admin", "--password-file", "-");
         String secret = cluster.addBridge(node, "cb1");
         node.command("xmpp", "callbridge", "handover", "cb1", "on");
@@ -63,7 +63,7 @@ final class PoolPageIT {
         ConnectorProcess connector = closing.add(new ConnectorProcess(node, name, "cb1"));
         connector.configure("instance = " + name);
         connector.start();
-        closing.add(CallGuest.startBridge(List.of(), connector, "cb1." + TestCluster.DOMAIN, secret));
+        closing.add(CallGuest.startBridge(List.of(), connector, "cb1." + ProcessCluster.DOMAIN, secret));
         Pattern listed = Pattern.compile(name + " at \\S+, " + role);
         Await.untilTrue(
                 Await.TIMEOUT,

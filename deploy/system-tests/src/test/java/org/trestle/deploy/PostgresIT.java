@@ -15,7 +15,7 @@ final class PostgresIT {
     private static final String PASSWORD = "green tea 42";
 
     private static void chat(RawClient client, String text) throws IOException {
-        client.write("<message type='chat' to='bob@" + TestCluster.DOMAIN + "'><body>" + text + "</body></message>");
+        client.write("<message type='chat' to='bob@" + ProcessCluster.DOMAIN + "'><body>" + text + "</body></message>");
         client.write("<iq type='set' id='q'><query xmlns='urn:xmpp:mam:2'/></iq>");
         client.await("<body>" + text + "</body>");
     }
@@ -30,18 +30,18 @@ final class PostgresIT {
     @Test
     void shipsExistingAndNewMessagesAcrossAnOutage() throws Exception {
         try (PostgresServer database = new PostgresServer();
-                TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
+                ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             node.start();
             node.awaitConsole();
-            node.command("xmpp", "domain", TestCluster.DOMAIN);
+            node.command("xmpp", "domain", ProcessCluster.DOMAIN);
             for (String user : List.of("ann@", "bob@")) {
                 node.commandWithInput(
-                        PASSWORD + "\n", "xmpp", "user", "add", user + TestCluster.DOMAIN, "--password-file", "-");
+                        PASSWORD + "\n", "xmpp", "user", "add", user + ProcessCluster.DOMAIN, "--password-file", "-");
             }
             Await.untilTrue(Await.TIMEOUT, () -> "the node listens: " + node.tail(), node::listens);
             try (RawClient ann = RawClient.tls(node, "127.0.0.1")) {
-                ann.login(TestCluster.DOMAIN, "ann", PASSWORD);
+                ann.login(ProcessCluster.DOMAIN, "ann", PASSWORD);
                 chat(ann, "before");
                 node.commandWithInput(
                         PostgresServer.PASSWORD + "\n",
@@ -61,7 +61,7 @@ final class PostgresIT {
                 database.start();
                 awaitOutput(node, "Records +: 4\n", "xmpp", "store", "postgres", "status");
             }
-            node.command("xmpp", "user", "del", "bob@" + TestCluster.DOMAIN);
+            node.command("xmpp", "user", "del", "bob@" + ProcessCluster.DOMAIN);
             awaitOutput(node, "Records +: 2\n", "xmpp", "store", "postgres", "status");
             assertEquals(List.of(), node.logged(Pattern.quote(PostgresServer.PASSWORD) + "|internal error"));
         }

@@ -32,7 +32,7 @@ final class PrepareIT {
             assertTrue(memory.contains("/lib/classes.jsa"), memory);
         } finally {
             node.kill();
-            TestCluster.delete(directory);
+            ProcessCluster.delete(directory);
         }
     }
 }

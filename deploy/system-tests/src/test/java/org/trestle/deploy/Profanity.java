@@ -46,7 +46,7 @@ final class Profanity implements AutoCloseable {
                 tls.policy=trust
                 presence.login=online
                 """.formatted(
-                        user, TestCluster.DOMAIN, node.address(), node.clientPort(), password));
+                        user, ProcessCluster.DOMAIN, node.address(), node.clientPort(), password));
         ProcessBuilder builder = new ProcessBuilder("script", "-qefc", "profanity -l DEBUG -a person", "/dev/null")
                 .redirectErrorStream(true)
                 .redirectOutput(home.resolve("screen").toFile());

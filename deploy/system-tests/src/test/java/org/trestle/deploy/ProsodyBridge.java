@@ -46,7 +46,7 @@ final class ProsodyBridge implements AutoCloseable {
                 component_conflict_resolve = "kick_old"
                 Component "%5$s" "muc"
                 """.formatted(
-                        directory, port, TestCluster.DOMAIN, secret, domain));
+                        directory, port, ProcessCluster.DOMAIN, secret, domain));
         process.start(
                 new ProcessBuilder("prosody", "--config", config.toString(), "-F"), directory.resolve("console.log"));
         process.awaitPort(new InetSocketAddress(LOOPBACK, port));
@@ -61,7 +61,7 @@ final class ProsodyBridge implements AutoCloseable {
     void connect(String host, Consumer<String> observer) {
         inBackground(() -> {
             try (Socket cluster = logIn(host, connector.componentPort(), domain);
-                    Socket rooms = logIn(LOOPBACK, port, TestCluster.DOMAIN)) {
+                    Socket rooms = logIn(LOOPBACK, port, ProcessCluster.DOMAIN)) {
                 inBackground(() -> rooms.getInputStream().transferTo(cluster.getOutputStream()));
                 byte[] buffer = new byte[8192];
                 for (int length; (length = cluster.getInputStream().read(buffer)) >= 0; ) {

@@ -48,7 +48,7 @@ final class ProxyExamplesIT {
     void startNode() throws Exception {
         Programs.needInCi("openssl");
         directory = Files.createTempDirectory("trestle-it-");
-        closing.add(() -> TestCluster.delete(directory));
+        closing.add(() -> ProcessCluster.delete(directory));
         Path key = directory.resolve("privkey.pem");
         Path certificate = directory.resolve("fullchain.pem");
         Shell.run(("openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=" + DOMAIN

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Timeout;
 @Tag("system")
 final class RecoveryAdviceIT {
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private List<String> content;
 
     @Test
     void theAdviceOfEachAlarmRepairsTheClusterWithoutALoss() throws Exception {
-        try (TestCluster formed = TestCluster.onLoopback().withCheapJava()) {
+        try (ProcessCluster formed = ProcessCluster.onLoopback().withCheapJava()) {
             cluster = formed;
             cluster.form();
             cluster.addUser("alice", "secret");
@@ -66,7 +66,7 @@ final class RecoveryAdviceIT {
         NodeProcess replaced = cluster.node(3);
         restarted.kill();
         replaced.kill();
-        TestCluster.delete(replaced.directory());
+        ProcessCluster.delete(replaced.directory());
 
         assertTrue(Advice.await(cluster.node(1), "xmppClusterQuorumLost")
                 .remedy()

@@ -33,7 +33,7 @@ final class ReleaseIT {
                 Files.exists(TARGET.resolve("image")),
                 "skipped: there are no release artifacts; \"mvn verify -Prelease\" builds them");
         folder = Files.createTempDirectory("trestle-it-");
-        closing.add(() -> TestCluster.delete(folder));
+        closing.add(() -> ProcessCluster.delete(folder));
     }
 
     @AfterEach

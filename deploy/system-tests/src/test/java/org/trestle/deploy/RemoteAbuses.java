@@ -7,7 +7,7 @@ final class RemoteAbuses {
     /** The parent of the hostile server's domains. Its route leads to a {@link MockRemoteServer}. */
     static final String DOMAIN = "hostile.test";
 
-    private static final String ROOM_SERVICE = "conference." + TestCluster.DOMAIN;
+    private static final String ROOM_SERVICE = "conference." + ProcessCluster.DOMAIN;
 
     /** Remote occupants stay in this room until their server removes them or the operator destroys it. */
     static final String ROOM = "invaded@" + ROOM_SERVICE;
@@ -18,10 +18,10 @@ final class RemoteAbuses {
 
     /** Sends messages and subscription requests to an offline user, reads large items, and leaves a stanza incomplete. */
     static void floodAccounts(HostileVisitor visitor) {
-        String offline = Abuse.OFFLINE_USER + "@" + TestCluster.DOMAIN;
+        String offline = Abuse.OFFLINE_USER + "@" + ProcessCluster.DOMAIN;
         visitor.repeat(30, subdomain -> {
             String domain = "s" + subdomain + "." + DOMAIN;
-            RawClient stream = visitor.connectAsServer(domain, TestCluster.DOMAIN);
+            RawClient stream = visitor.connectAsServer(domain, ProcessCluster.DOMAIN);
             visitor.repeat(20, user -> {
                 String from = " from='u" + user + "@" + domain + "'";
                 stream.write("<iq type='get' id='q'" + from + " to='" + BystanderFeatures.PUBLISHER + "'>"

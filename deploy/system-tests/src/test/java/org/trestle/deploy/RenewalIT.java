@@ -34,11 +34,11 @@ final class RenewalIT {
         node = new NodeProcess(directory.resolve("n1"), "node1", "127.0.0.1", base, NodeProcess.RESTORE_SIGHUP);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         node.commandWithInput(
-                "alice's\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
+                "alice's\n", "xmpp", "user", "add", "alice@" + ProcessCluster.DOMAIN, "--password-file", "-");
         for (String name : MADE) {
-            node.command("pki", "selfsigned", name, "CN:" + TestCluster.DOMAIN, "OU:" + name);
+            node.command("pki", "selfsigned", name, "CN:" + ProcessCluster.DOMAIN, "OU:" + name);
         }
         renew("one", "one");
         node.stop();
@@ -63,7 +63,7 @@ final class RenewalIT {
     void stop() throws Exception {
         closing.close();
         node.kill();
-        TestCluster.delete(directory);
+        ProcessCluster.delete(directory);
     }
 
     @Test

@@ -15,7 +15,7 @@ final class ReplicaBalanceIT {
     private static final String PASSWORD = "alice's password";
 
     private final TestResources closing = new TestResources();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @AfterEach
     void stop() {
@@ -24,7 +24,7 @@ final class ReplicaBalanceIT {
 
     @Test
     void replicasAreSpreadEvenly() throws Exception {
-        cluster = closing.add(TestCluster.onLoopback().withDefaultTimeouts());
+        cluster = closing.add(ProcessCluster.onLoopback().withDefaultTimeouts());
         cluster.form();
         cluster.addUser("alice", PASSWORD);
         addSessionsAndAwaitBalance("the formation");
@@ -52,7 +52,7 @@ final class ReplicaBalanceIT {
         for (NodeProcess node : cluster.nodes()) {
             for (int i = 0; i < 3; i++) {
                 RawClient client = closing.add(RawClient.tls(node, "127.0.0.1"));
-                client.login(TestCluster.DOMAIN, "alice", PASSWORD);
+                client.login(ProcessCluster.DOMAIN, "alice", PASSWORD);
                 client.write("<enable xmlns='urn:xmpp:sm:3' resume='true'/>");
                 client.await("<enabled");
             }

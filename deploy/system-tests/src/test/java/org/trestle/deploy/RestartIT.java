@@ -35,13 +35,13 @@ final class RestartIT {
 
     private static final Pattern SELF = Pattern.compile("\"self\"\\s*:\\s*\"([0-9a-f]{16})\"");
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private String secret1 = "";
 
     @BeforeAll
     @Timeout(400)
     void form() throws IOException {
-        cluster = TestCluster.onLoopback().withDefaultTimeouts();
+        cluster = ProcessCluster.onLoopback().withDefaultTimeouts();
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
@@ -144,7 +144,7 @@ final class RestartIT {
         NodeProcess member = cluster.leader();
         String before = identity(wiped);
         wiped.kill();
-        TestCluster.delete(wiped.directory());
+        ProcessCluster.delete(wiped.directory());
         Files.createDirectories(wiped.directory());
         Await.untilTrue(
                 Await.TIMEOUT,
@@ -156,7 +156,7 @@ final class RestartIT {
         cluster.awaitHealthy();
         assertNotEquals(before, identity(wiped), "an identity does not outlive its log");
         for (NodeProcess node : cluster.nodes()) {
-            List<String> peers = TestCluster.peers(cluster.status(node));
+            List<String> peers = ProcessCluster.peers(cluster.status(node));
             assertEquals(3, peers.stream().distinct().count(), "no duplicate member: " + peers);
             assertEquals(3, peers.size(), "no stale member: " + peers);
         }

@@ -26,20 +26,20 @@ final class RestartTraffic implements AutoCloseable {
     private final MessageTracker tracker = new MessageTracker();
     private final List<ChatTrafficClient> users = new ArrayList<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-    private final TestCluster cluster;
+    private final ProcessCluster cluster;
     private final BridgeTrafficGenerator bridges;
     private int turn;
 
     /** Starts the traffic once all clients are connected. */
-    RestartTraffic(TestCluster cluster) {
+    RestartTraffic(ProcessCluster cluster) {
         this.cluster = cluster;
         for (String name : USERS) {
             cluster.addUser(name, name);
         }
         Map<String, String> secrets = Map.of(
-                "cb1." + TestCluster.DOMAIN,
+                "cb1." + ProcessCluster.DOMAIN,
                 cluster.addBridge("cb1"),
-                "cb2." + TestCluster.DOMAIN,
+                "cb2." + ProcessCluster.DOMAIN,
                 cluster.addBridge("cb2"));
         List<InetSocketAddress> ports =
                 Stream.of(1, 2, 3).map(cluster::components).toList();

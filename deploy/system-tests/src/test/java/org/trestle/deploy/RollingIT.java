@@ -27,11 +27,11 @@ final class RollingIT {
     private static final int TRY_ALTERNATE = 300;
 
     private final TestResources closing = new TestResources();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeEach
     void form() throws Exception {
-        cluster = closing.add(TestCluster.onLoopback().withDefaultTimeouts().withCheapJavaUnlessShipped());
+        cluster = closing.add(ProcessCluster.onLoopback().withDefaultTimeouts().withCheapJavaUnlessShipped());
         cluster.form();
         cluster.node(1).command("turn", "credentials", "caller", "secret", "trestle");
     }

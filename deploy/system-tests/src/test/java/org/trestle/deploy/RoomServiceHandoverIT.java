@@ -27,7 +27,7 @@ import org.jxmpp.jid.parts.Resourcepart;
 @Timeout(600)
 @Tag("system")
 final class RoomServiceHandoverIT {
-    private static final String BRIDGE = "cb1." + TestCluster.DOMAIN;
+    private static final String BRIDGE = "cb1." + ProcessCluster.DOMAIN;
     private static final String PASSWORD = "a password that is good";
     private static final String ROOM_PASSWORD = "only for us";
 
@@ -42,11 +42,11 @@ final class RoomServiceHandoverIT {
     @Test
     void aCallKeepsItsOwnerItsPasswordAndItsBans(@TempDir Path directory) throws Exception {
         Programs.need("prosody");
-        TestCluster cluster = closing.add(TestCluster.onLoopback());
+        ProcessCluster cluster = closing.add(ProcessCluster.onLoopback());
         node = cluster.node(1);
         node.start();
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         String secret = cluster.addBridge(node, "cb1");
         node.command("xmpp", "callbridge", "handover", "cb1", "on");
         ProsodyBridge first = startInstance(directory, "first", secret);
@@ -63,15 +63,15 @@ final class RoomServiceHandoverIT {
         FillableForm form = ann.getConfigurationForm().getFillableForm();
         form.setAnswer("muc#roomconfig_roomsecret", ROOM_PASSWORD);
         ann.sendConfigurationForm(form);
-        ann.banUser(JidCreate.bareFrom("eve@" + TestCluster.DOMAIN), null);
+        ann.banUser(JidCreate.bareFrom("eve@" + ProcessCluster.DOMAIN), null);
 
         switchOver("3 of 3");
         assertRefused(eve, "eve", ROOM_PASSWORD, Condition.forbidden);
         MultiUserChat dee = room("dee");
         assertRefused(dee, "dee", "a guess", Condition.not_authorized);
-        assertEquals(Set.of("ann@" + TestCluster.DOMAIN), owners(ann));
+        assertEquals(Set.of("ann@" + ProcessCluster.DOMAIN), owners(ann));
 
-        ann.banUser(JidCreate.bareFrom("cy@" + TestCluster.DOMAIN), null);
+        ann.banUser(JidCreate.bareFrom("cy@" + ProcessCluster.DOMAIN), null);
         first.connect();
         switchOver("2 of 2");
         assertEquals(

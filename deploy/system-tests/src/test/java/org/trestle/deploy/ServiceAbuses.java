@@ -30,9 +30,9 @@ final class ServiceAbuses {
 
     /** Sends as many contacts to an offline user and to one who does not read, reads large items, and uses the privileges. */
     static void floodAsGateway(HostileVisitor visitor) {
-        String domain = GATEWAY + "." + TestCluster.DOMAIN;
-        String offline = Abuse.OFFLINE_USER + "@" + TestCluster.DOMAIN;
-        String user = HostileVisitor.ACCOUNTS.get(0) + "@" + TestCluster.DOMAIN;
+        String domain = GATEWAY + "." + ProcessCluster.DOMAIN;
+        String offline = Abuse.OFFLINE_USER + "@" + ProcessCluster.DOMAIN;
+        String user = HostileVisitor.ACCOUNTS.get(0) + "@" + ProcessCluster.DOMAIN;
         visitor.repeat(1, once -> {
             String stalled = visitor.loginAsAccomplice().jid();
             RawClient gateway = visitor.connectAsGateway();

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Supplies a healthy cluster to a {@link TestCluster} parameter, usually that of a {@code @BeforeAll} method. The classes in
+ * Supplies a healthy cluster to a {@link ProcessCluster} parameter, usually that of a {@code @BeforeAll} method. The classes in
  * {@link SharedClusterIT} all get the same cluster, and a class that runs alone gets a new one. JUnit stops it afterwards.
  *
  * <p>A class uses its own names for accounts, rooms and bridges. It must not stop a node, or leave a setting changed.
@@ -17,20 +17,20 @@ final class SharedCluster implements ParameterResolver {
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        return parameter.getParameter().getType() == TestCluster.class;
+        return parameter.getParameter().getType() == ProcessCluster.class;
     }
 
     @Override
-    public TestCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    public ProcessCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
         ExtensionContext.Store store = context.getRoot().getStore(NAMESPACE);
-        TestCluster cluster = store.get(TestCluster.class, TestCluster.class);
+        ProcessCluster cluster = store.get(ProcessCluster.class, ProcessCluster.class);
         if (cluster != null) {
             cluster.awaitHealthy();
             return cluster;
         }
         try {
-            cluster = TestCluster.onLoopback().withCheapJava();
-            store.put(TestCluster.class, cluster); // The store also closes a cluster that fails to form.
+            cluster = ProcessCluster.onLoopback().withCheapJava();
+            store.put(ProcessCluster.class, cluster); // The store also closes a cluster that fails to form.
             cluster.form();
             return cluster;
         } catch (IOException failed) {

@@ -26,7 +26,7 @@ final class SilentServicesIT {
     void eachCommandNamesTheSilenceWhileChatContinues() throws Exception {
         ExecutorService operators = Executors.newCachedThreadPool();
         try (SilentHost silent = new SilentHost();
-                TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
+                ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             node.configure("""
     trestle.acme { enabled = true, terms-agreed = true, directory = "https://%s/directory", challenge = tls-alpn-01 }
@@ -35,10 +35,10 @@ final class SilentServicesIT {
     """.formatted(silent.address(), silent.address(), silent.port()));
             node.start();
             node.awaitConsole();
-            node.command("xmpp", "domain", TestCluster.DOMAIN);
+            node.command("xmpp", "domain", ProcessCluster.DOMAIN);
             for (String user : List.of("alice", "bob")) {
                 node.commandWithInput(
-                        "secret", "xmpp", "user", "add", user + "@" + TestCluster.DOMAIN, "--password-file", "-");
+                        "secret", "xmpp", "user", "add", user + "@" + ProcessCluster.DOMAIN, "--password-file", "-");
             }
 
             node.command("syslog", "server", "add", "127.0.0.1", Integer.toString(silent.port()));
@@ -51,7 +51,7 @@ final class SilentServicesIT {
                     "xmpp store postgres enable postgresql://%s/trestle trestle --password-file -",
                     "xmpp upload s3 enable https://%s/files key --secret-file -",
                     "backup schedule set https://%s/backups key --secret-file - --password-file -",
-                    "xmpp ldap set " + TestCluster.DOMAIN + " --url ldaps://%s --base dc=example",
+                    "xmpp ldap set " + ProcessCluster.DOMAIN + " --url ldaps://%s --base dc=example",
                     "xmpp oidc set --issuer https://%s --client-id trestle --secret-file -")) {
                 String[] words = command.formatted(silent.address()).split(" ");
                 answers.put(

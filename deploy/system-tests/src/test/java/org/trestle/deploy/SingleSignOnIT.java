@@ -34,11 +34,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @Tag("system")
 final class SingleSignOnIT {
-    private static final String BOB = "bob@" + TestCluster.DOMAIN;
+    private static final String BOB = "bob@" + ProcessCluster.DOMAIN;
     private static final String LOCAL_PASSWORD = "the local administrator's password";
 
     private Path directory;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private Glewlwyd provider;
     private NodeProcess first;
     private NodeProcess second;
@@ -47,7 +47,7 @@ final class SingleSignOnIT {
     void start(@TempDir Path files) throws Exception {
         Programs.need("glewlwyd", "sqlite3", "openssl", "curl");
         directory = files;
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         first = cluster.node(1);
         second = cluster.node(2);
         first.start();
@@ -60,7 +60,7 @@ final class SingleSignOnIT {
         provider.addUser("carol", "staff");
         first.awaitConsole();
         second.awaitConsole();
-        first.command("xmpp", "domain", TestCluster.DOMAIN);
+        first.command("xmpp", "domain", ProcessCluster.DOMAIN);
         first.command("xmpp", "cluster", "initialize");
         cluster.join(second, first);
         Await.untilTrue(
@@ -131,7 +131,7 @@ final class SingleSignOnIT {
     @Test
     @Order(2)
     void anExistingAccountIsLinkedOnlyByTheOperator() throws Exception {
-        String carol = "carol@" + TestCluster.DOMAIN;
+        String carol = "carol@" + ProcessCluster.DOMAIN;
         first.commandWithInput("former password\n", "xmpp", "user", "add", carol, "--password-file", "-");
         assertContains(signIn("carol"), "problem=taken");
         Matcher subject = Pattern.compile("the subject \\W*(\\w+)")

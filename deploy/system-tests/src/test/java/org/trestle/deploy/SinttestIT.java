@@ -67,12 +67,12 @@ final class SinttestIT {
      */
     private static final String NEEDS_EMPTY_ARCHIVES = "OmemoMamDecryptionTest";
 
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeAll
     @Timeout(400)
     void form() throws IOException {
-        cluster = TestCluster.of(5222, i -> NETWORK + i, i -> List.of()).withCheapJava();
+        cluster = ProcessCluster.of(5222, i -> NETWORK + i, i -> List.of()).withCheapJava();
         cluster.form();
         cluster.node(2)
                 .commandWithInput(
@@ -80,7 +80,7 @@ final class SinttestIT {
                         "xmpp",
                         "user",
                         "add",
-                        "admin@" + TestCluster.DOMAIN,
+                        "admin@" + ProcessCluster.DOMAIN,
                         "--admin",
                         "--password-file",
                         "-");
@@ -162,7 +162,7 @@ final class SinttestIT {
         Path trust = Files.createTempFile("sinttest", ".p12");
         List<NodeProcess> nodes = cluster.nodes().subList(0, Integer.getInteger("trestle.sinttest.nodes", 3));
         trust(nodes, trust);
-        Files.writeString(hosts, cluster.node(1).address() + " " + TestCluster.DOMAIN + "\n127.0.0.1 localhost\n");
+        Files.writeString(hosts, cluster.node(1).address() + " " + ProcessCluster.DOMAIN + "\n127.0.0.1 localhost\n");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
@@ -171,7 +171,7 @@ final class SinttestIT {
                 "-Djava.net.preferIPv4Stack=true",
                 "-Djdk.net.hosts.file=" + hosts,
                 "-D" + SinttestResults.FILE + "=" + results,
-                "-Dsinttest.service=" + TestCluster.DOMAIN,
+                "-Dsinttest.service=" + ProcessCluster.DOMAIN,
                 "-D" + SinttestMain.NODES + "="
                         + nodes.stream().map(NodeProcess::address).collect(Collectors.joining(",")),
                 "-Dsinttest.defaultConnection=" + SinttestMain.CONNECTION,

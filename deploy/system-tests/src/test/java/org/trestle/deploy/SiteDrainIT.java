@@ -34,7 +34,7 @@ final class SiteDrainIT {
     }
 
     private List<NodeProcess> form() throws IOException {
-        TestCluster cluster = keep(TestCluster.onLoopback());
+        ProcessCluster cluster = keep(ProcessCluster.onLoopback());
         cluster.nodes()
                 .forEach(node -> node.configure("trestle.site = " + (node.equals(cluster.node(3)) ? "west" : "east")));
         cluster.form();

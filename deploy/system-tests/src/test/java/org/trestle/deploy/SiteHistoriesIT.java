@@ -94,7 +94,7 @@ final class SiteHistoriesIT {
         Map<String, String> passwords = new LinkedHashMap<>();
         for (String name : USERS) {
             sites.cluster.addUser(name, "password of " + name);
-            passwords.put(name + "@" + TestCluster.DOMAIN, "password of " + name);
+            passwords.put(name + "@" + ProcessCluster.DOMAIN, "password of " + name);
         }
         sites.cluster.addUser(StoredContent.USER, StoredContent.PASSWORD);
         sites.cluster.addUser("rover", "password of rover");
@@ -108,7 +108,7 @@ final class SiteHistoriesIT {
                 line -> disconnections.addAndGet(line.contains(" lost ") ? 1 : 0),
                 history));
         rover = closing.add(
-                new JidConflictSimulator("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
+                new JidConflictSimulator("rover@" + ProcessCluster.DOMAIN, "password of rover", clients, history));
         writes = new OperatorWriteSimulator(
                 sites.servers().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(500), history);
     }
@@ -325,7 +325,7 @@ final class SiteHistoriesIT {
 
     private static boolean acceptsLogin(NodeProcess node) {
         try (RawClient client = RawClient.tls(node, "0.0.0.0")) {
-            client.login(TestCluster.DOMAIN, StoredContent.USER, StoredContent.PASSWORD);
+            client.login(ProcessCluster.DOMAIN, StoredContent.USER, StoredContent.PASSWORD);
             return true;
         } catch (IOException refused) {
             return false;

@@ -35,7 +35,7 @@ final class SiteTakeoverIT {
     @Test
     void aClusterGrowsToTwoSitesAndOutlivesOneOfThemAndTheWitness(@TempDir Path directory) throws Exception {
         Path historyFile = directory.resolve("history");
-        try (TestCluster cluster = TestCluster.onLoopback();
+        try (ProcessCluster cluster = ProcessCluster.onLoopback();
                 HistoryFile history = new HistoryFile(historyFile)) {
             try {
                 walkThrough(cluster, new StoredContent(history, 1));
@@ -46,7 +46,7 @@ final class SiteTakeoverIT {
         assertEverythingWasFound(historyFile);
     }
 
-    private void walkThrough(TestCluster cluster, StoredContent content) throws Exception {
+    private void walkThrough(ProcessCluster cluster, StoredContent content) throws Exception {
         cluster.form();
         cluster.addUser(StoredContent.USER, StoredContent.PASSWORD);
         List<NodeProcess> east = List.of(cluster.node(1), cluster.node(2));
@@ -110,7 +110,7 @@ final class SiteTakeoverIT {
         awaitOutput(west1, "this node sees no active alarms\n", "xmpp", "alarms");
     }
 
-    private NodeProcess start(TestCluster cluster, String name, String options) throws IOException {
+    private NodeProcess start(ProcessCluster cluster, String name, String options) throws IOException {
         NodeProcess first = cluster.node(1);
         NodeProcess node = new NodeProcess(
                 first.directory().resolveSibling(name),

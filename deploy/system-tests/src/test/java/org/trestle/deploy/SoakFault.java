@@ -83,7 +83,7 @@ enum SoakFault {
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
     /** The environment in which a fault is applied. */
-    record Environment(TestCluster cluster, Namespaces network, MessageTracker tracker, Random random) {
+    record Environment(ProcessCluster cluster, Namespaces network, MessageTracker tracker, Random random) {
         void kill(NodeProcess node) throws IOException, InterruptedException {
             node.kill();
             tracker.killed(node);

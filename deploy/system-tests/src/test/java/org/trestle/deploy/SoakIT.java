@@ -59,7 +59,7 @@ final class SoakIT {
     private final Map<SoakFault, List<Long>> recoveries = new EnumMap<>(SoakFault.class);
     private final long seed = Long.getLong("trestle.seed", System.nanoTime());
     private final Random random = new Random(seed);
-    private TestCluster cluster;
+    private ProcessCluster cluster;
     private Namespaces network;
     private BridgeTrafficGenerator bridges;
     private OperatorWriteSimulator writes;
@@ -73,7 +73,7 @@ final class SoakIT {
         } catch (IOException notPermitted) {
             abort("SKIPPED: network namespaces cannot be made here: " + notPermitted.getMessage());
         }
-        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper));
+        cluster = closing.add(ProcessCluster.of(5222, network::address, network::wrapper));
         if (!Boolean.getBoolean("trestle.patient")) {
             cluster.nodes().forEach(node -> node.configure(DEFAULTS));
         }
@@ -84,7 +84,7 @@ final class SoakIT {
         }
         Map<String, String> secrets = new LinkedHashMap<>();
         for (String name : List.of("cb1", "cb2", "cb3")) {
-            secrets.put(name + "." + TestCluster.DOMAIN, cluster.addBridge(name));
+            secrets.put(name + "." + ProcessCluster.DOMAIN, cluster.addBridge(name));
         }
         List<InetSocketAddress> ports =
                 Stream.of(1, 2, 3).map(cluster::components).toList();

@@ -25,7 +25,7 @@ final class SoakVisitors implements AutoCloseable {
     private static final int LOCK_ROWS = 1024;
     private static final int USED_LOCK_ROWS = 16;
 
-    private final TestCluster cluster;
+    private final ProcessCluster cluster;
     private final String source;
     private final BridgeProcess bridge;
     private final Map<Activity, Integer> completed = Collections.synchronizedMap(new EnumMap<>(Activity.class));
@@ -33,7 +33,7 @@ final class SoakVisitors implements AutoCloseable {
     private int names;
 
     /** @param source the address from which the visitors reach the nodes */
-    SoakVisitors(TestCluster cluster, String source) throws IOException {
+    SoakVisitors(ProcessCluster cluster, String source) throws IOException {
         this.cluster = cluster;
         this.source = source;
         cluster.node(1).command("space", "add", "Soak", "--call-id", CALL_ID);
@@ -69,18 +69,18 @@ final class SoakVisitors implements AutoCloseable {
         String name;
         do {
             name = "visitor" + ++names;
-        } while (Math.floorMod((name + "@" + TestCluster.DOMAIN).hashCode(), LOCK_ROWS) >= USED_LOCK_ROWS);
+        } while (Math.floorMod((name + "@" + ProcessCluster.DOMAIN).hashCode(), LOCK_ROWS) >= USED_LOCK_ROWS);
         return name;
     }
 
     private void useAccount(NodeProcess node, String name) throws IOException {
         node.commandWithInput(name + "\n", "xmpp", "user", "add", name, "--password-file", "-");
         try (RawClient client = RawClient.tls(node, source)) {
-            client.login(TestCluster.DOMAIN, name, name);
+            client.login(ProcessCluster.DOMAIN, name, name);
             client.write("<enable xmlns='urn:xmpp:sm:3' resume='true'/><presence/>");
             count(Activity.ACCOUNT);
 
-            String room = name + "@conference." + TestCluster.DOMAIN;
+            String room = name + "@conference." + ProcessCluster.DOMAIN;
             client.write("<presence to='" + room + "/me'><x xmlns='http://jabber.org/protocol/muc'/></presence>"
                     + "<message type='groupchat' to='" + room + "'><body>hello</body></message>");
             client.await("<body>hello<");
@@ -106,7 +106,7 @@ final class SoakVisitors implements AutoCloseable {
     }
 
     private void useRelay(NodeProcess node, RawClient client) throws IOException {
-        client.write(BystanderFeatures.iq("get", TestCluster.DOMAIN, "<services xmlns='urn:xmpp:extdisco:2'/>"));
+        client.write(BystanderFeatures.iq("get", ProcessCluster.DOMAIN, "<services xmlns='urn:xmpp:extdisco:2'/>"));
         String relay = client.await("<service [^>]*password=[^>]*>");
         try (RelayedCall allocation = RelayedCall.open(
                 node, RawClient.attribute(relay, "username"), RawClient.attribute(relay, "password"))) {
@@ -119,10 +119,10 @@ final class SoakVisitors implements AutoCloseable {
     private void useComponent(NodeProcess node, String name) throws IOException {
         String secret = cluster.addBridge(node, name);
         try (PlainComponent component = new PlainComponent()) {
-            String domain = name + "." + TestCluster.DOMAIN;
+            String domain = name + "." + ProcessCluster.DOMAIN;
             component.connect(
                     cluster.components(cluster.nodes().indexOf(node) + 1), domain, secret, stanza -> {}, reason -> {});
-            component.send("<presence from='" + domain + "' to='person0@" + TestCluster.DOMAIN + "'/>");
+            component.send("<presence from='" + domain + "' to='person0@" + ProcessCluster.DOMAIN + "'/>");
             count(Activity.COMPONENT);
         } finally {
             node.tryCommand("xmpp", "callbridge", "del", name);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @Tag("browser")
 final class SpacesPageIT {
-    private static final String USER = "alice@" + TestCluster.DOMAIN;
+    private static final String USER = "alice@" + ProcessCluster.DOMAIN;
     private static final String PASSWORD = "password of Alice";
 
     @TempDir
@@ -27,11 +27,11 @@ final class SpacesPageIT {
         PageScript.need();
         Path logo = files.resolve("logo.png");
         ImageIO.write(new BufferedImage(300, 100, BufferedImage.TYPE_INT_RGB), "png", logo.toFile());
-        try (TestCluster cluster = TestCluster.onLoopback().withCheapJava()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback().withCheapJava()) {
             NodeProcess node = cluster.node(1);
             node.start();
             node.awaitConsole();
-            node.command("xmpp", "domain", TestCluster.DOMAIN);
+            node.command("xmpp", "domain", ProcessCluster.DOMAIN);
             node.commandWithInput(PASSWORD + "\n", "xmpp", "user", "add", USER, "--password-file", "-");
             node.command("space", "policy", "set", "--spaces-per-user", "2");
             node.command("space", "branding", "set", "logo", logo.toString());

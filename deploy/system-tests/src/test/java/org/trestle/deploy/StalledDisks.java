@@ -13,11 +13,11 @@ final class StalledDisks {
     /** The node whose whole data directory is on a disk of its own. */
     static final int DATA = 3;
 
-    private final TestCluster cluster;
+    private final ProcessCluster cluster;
     private final StoredContent content;
     private final NodeDisks disks;
 
-    StalledDisks(TestCluster cluster, StoredContent content, NodeDisks disks) {
+    StalledDisks(ProcessCluster cluster, StoredContent content, NodeDisks disks) {
         this.cluster = cluster;
         this.content = content;
         this.disks = disks;

@@ -87,7 +87,7 @@ final class StoreFaults {
     }
 
     /** Runs {@code xmpp store rebuild} on all nodes at once. At least one must begin, and the others change nothing. */
-    static void rebuildEverywhere(TestCluster cluster) throws InterruptedException {
+    static void rebuildEverywhere(ProcessCluster cluster) throws InterruptedException {
         awaitCompleteCopies(cluster);
         List<Callable<String>> commands = new ArrayList<>();
         for (NodeProcess node : cluster.nodes()) {
@@ -112,7 +112,7 @@ final class StoreFaults {
                 answers::toString);
     }
 
-    static void awaitCompleteCopies(TestCluster cluster) {
+    static void awaitCompleteCopies(ProcessCluster cluster) {
         cluster.awaitHealthy();
         NodeProcess node = cluster.node(1);
         Await.untilTrue(
@@ -122,7 +122,7 @@ final class StoreFaults {
     }
 
     /** Waits for the repairs, and verifies under the running traffic that a node's digests match both other copies. */
-    static void verifyCopies(TestCluster cluster, int number) {
+    static void verifyCopies(ProcessCluster cluster, int number) {
         awaitCompleteCopies(cluster);
         NodeProcess node = cluster.node(number);
         // A member that lags is not compared, which is no failure. A difference makes the command fail.

@@ -35,7 +35,7 @@ final class StoreFaultsIT {
 
     @Test
     void absentAndNewNodesCopyWhatTheLogNoLongerHas() throws Exception {
-        try (TestCluster cluster = TestCluster.onLoopback()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback()) {
             cluster.form();
             cluster.addUser("alice", "secret");
             cluster.addUser("bob", "secret");
@@ -58,7 +58,7 @@ final class StoreFaultsIT {
             absent.awaitLogged("the store of this node is complete", Await.TIMEOUT);
 
             wiped.kill();
-            TestCluster.delete(wiped.directory());
+            ProcessCluster.delete(wiped.directory());
             Await.untilTrue(Await.TIMEOUT, () -> "the node is removed", () -> {
                 var answer = leader.tryCommand("xmpp", "cluster", "remove", wiped.name(), "--force");
                 return answer != null && answer.exit() == 0;
@@ -94,11 +94,11 @@ final class StoreFaultsIT {
             node.java("-Djava.io.tmpdir=" + tmp);
             node.start();
             node.awaitConsole();
-            node.command("xmpp", "domain", TestCluster.DOMAIN);
+            node.command("xmpp", "domain", ProcessCluster.DOMAIN);
             node.command("xmpp", "store", "limits", "--reserve", "80M");
             for (String user : List.of("alice", "bob")) {
                 node.commandWithInput(
-                        "secret\n", "xmpp", "user", "add", user + "@" + TestCluster.DOMAIN, "--password-file", "-");
+                        "secret\n", "xmpp", "user", "add", user + "@" + ProcessCluster.DOMAIN, "--password-file", "-");
             }
             chat(node, 3, "acknowledged");
 
@@ -112,7 +112,7 @@ final class StoreFaultsIT {
                     () -> "the alarm is raised",
                     () -> node.tryCommand("xmpp", "alarms").text().contains("the store's disk has"));
             try (TestClient alice = TestClient.login(node, "alice", "secret", "writer")) {
-                alice.message("bob@" + TestCluster.DOMAIN, "refused");
+                alice.message("bob@" + ProcessCluster.DOMAIN, "refused");
                 Message error = alice.await("an error", Message.class, message -> message.getError() != null);
                 assertEquals(
                         StanzaError.Condition.resource_constraint,
@@ -135,7 +135,7 @@ final class StoreFaultsIT {
         } finally {
             node.kill();
             Shell.tryRun("umount", disk.toString(), tmp.toString());
-            TestCluster.delete(directory);
+            ProcessCluster.delete(directory);
         }
     }
 

@@ -21,17 +21,17 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(400)
 @Tag("system")
 final class StoreIT {
-    private static final String ALICE = "alice@" + TestCluster.DOMAIN;
+    private static final String ALICE = "alice@" + ProcessCluster.DOMAIN;
     private static final int MESSAGES = 20;
 
     private Path directory;
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeEach
     void form() throws Exception {
         directory = Files.createTempDirectory("trestle-it-");
         Files.writeString(directory.resolve("passphrase"), "correct horse battery\n");
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         cluster.form();
         cluster.addUser("alice", "secret");
         cluster.addUser("bob", "secret");
@@ -40,7 +40,7 @@ final class StoreIT {
     @AfterEach
     void stop() throws Exception {
         cluster.close();
-        TestCluster.delete(directory);
+        ProcessCluster.delete(directory);
     }
 
     @Test

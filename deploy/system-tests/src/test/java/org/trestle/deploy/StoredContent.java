@@ -101,7 +101,7 @@ final class StoredContent {
     private static String upload(RawClient client, NodeProcess node, byte[] content) throws IOException {
         String slot = ask(
                 client,
-                "type='get' to='upload." + TestCluster.DOMAIN + "'",
+                "type='get' to='upload." + ProcessCluster.DOMAIN + "'",
                 "<request xmlns='urn:xmpp:http:upload:0' filename='file' size='" + content.length + "'/>");
         String path = URI.create(RawClient.attribute(slot, "url")).getRawPath();
         HttpsURLConnection put = request(node, "PUT", path);
@@ -120,7 +120,7 @@ final class StoredContent {
                 "0.0.0.0",
                 new InetSocketAddress(node.address(), node.clientPort()));
         try {
-            client.login(TestCluster.DOMAIN, USER, PASSWORD);
+            client.login(ProcessCluster.DOMAIN, USER, PASSWORD);
             return client;
         } catch (IOException refused) {
             client.close();

@@ -86,7 +86,7 @@ final class TestClient implements AutoCloseable {
     private static XMPPTCPConnectionConfiguration.Builder settings(
             InetSocketAddress node, String user, String password, String resource) throws IOException {
         return XMPPTCPConnectionConfiguration.builder()
-                .setXmppDomain(TestCluster.DOMAIN)
+                .setXmppDomain(ProcessCluster.DOMAIN)
                 .setHostAddress(node.getAddress())
                 .setPort(node.getPort())
                 .setSecurityMode(ConnectionConfiguration.SecurityMode.required)

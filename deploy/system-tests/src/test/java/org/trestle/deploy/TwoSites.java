@@ -27,7 +27,7 @@ final class TwoSites implements AutoCloseable {
     private static final Pattern PEAK_MEMORY = Pattern.compile("VmHWM:\\s*(\\d+) kB");
 
     final SiteNetwork network;
-    final TestCluster cluster;
+    final ProcessCluster cluster;
     private final List<Host> hosts = new ArrayList<>();
     private final CpuGroups groups = new CpuGroups(Path.of("src/package/systemd"));
 
@@ -40,7 +40,7 @@ final class TwoSites implements AutoCloseable {
         for (String site : LAYOUT) {
             hosts.add(network.addHost(site, "node" + (hosts.size() + 1)));
         }
-        cluster = TestCluster.of(
+        cluster = ProcessCluster.of(
                 hosts.size(),
                 5222,
                 number -> hosts.get(number - 1).address(),

@@ -43,11 +43,11 @@ final class UpgradeIT {
     private static final Pattern READ_ONLY =
             Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\",\"arguments\":\\[]");
     private static final String CALL_ID = "7007";
-    private static final String BRIDGE = "cb1." + TestCluster.DOMAIN;
+    private static final String BRIDGE = "cb1." + ProcessCluster.DOMAIN;
     private static final long SEND_INTERVAL_MILLIS = 100;
 
     private final TestResources closing = new TestResources();
-    private TestCluster cluster;
+    private ProcessCluster cluster;
 
     @AfterEach
     void stop() {
@@ -241,7 +241,7 @@ final class UpgradeIT {
         cluster.addUser("frank", "frank");
         try (TestClient frank = TestClient.login(cluster.node(2), "frank", "frank", "r");
                 TestClient erin = TestClient.login(cluster.node(3), "erin", "erin", "r")) {
-            frank.message("erin@" + TestCluster.DOMAIN, "during the refusal");
+            frank.message("erin@" + ProcessCluster.DOMAIN, "during the refusal");
             erin.awaitBody("during the refusal");
         }
         assertEquals("NO QUORUM", cluster.node(1).state());
@@ -298,13 +298,13 @@ final class UpgradeIT {
 
     /** Forms a cluster of the earlier release, with two accounts and an offline message. */
     private void form(Path distribution, String... joinOptions) throws Exception {
-        cluster = closing.add(TestCluster.onLoopback());
+        cluster = closing.add(ProcessCluster.onLoopback());
         cluster.nodes().forEach(node -> node.useDistribution(distribution));
         cluster.form(joinOptions);
         cluster.addUser("dave", "dave");
         cluster.addUser("erin", "erin");
         try (TestClient erin = TestClient.login(cluster.node(1), "erin", "erin", "r")) {
-            erin.message("dave@" + TestCluster.DOMAIN, "from before the upgrade");
+            erin.message("dave@" + ProcessCluster.DOMAIN, "from before the upgrade");
         }
     }
 
@@ -332,10 +332,10 @@ final class UpgradeIT {
         Map<String, String> passwords = new LinkedHashMap<>();
         for (int i = 0; i < addresses.size(); i++) {
             cluster.addUser("user" + i, "password");
-            passwords.put("user" + i + "@" + TestCluster.DOMAIN, "password");
+            passwords.put("user" + i + "@" + ProcessCluster.DOMAIN, "password");
         }
         UserTrafficGenerator users = closing.add(new UserTrafficGenerator(
-                passwords, "busy@conference." + TestCluster.DOMAIN, addresses, System.out::println));
+                passwords, "busy@conference." + ProcessCluster.DOMAIN, addresses, System.out::println));
         users.connect();
         Await.untilTrue(Await.TIMEOUT, () -> "all users are connected", users::isFullyConnected);
         awaitAcknowledgements(users);
@@ -397,7 +397,7 @@ final class UpgradeIT {
     /** Logs in through the edge, joins the space's call, and receives an own chat message back from the bridge. */
     private static void call(EdgeProcess edge, String text) throws IOException {
         try (RawClient erin = new RawClient(new DirectTls("xmpp-client").createSocket(), "127.0.0.1", edge.clients())) {
-            erin.login(TestCluster.DOMAIN, "erin", "erin");
+            erin.login(ProcessCluster.DOMAIN, "erin", "erin");
             String seat = BystanderFeatures.joinCall(erin, CALL_ID);
             erin.write("<message type='groupchat' id='" + UUID.randomUUID() + "' to='" + seat.split("/")[0] + "'><body>"
                     + text + "</body></message>");
@@ -439,7 +439,7 @@ final class UpgradeIT {
 
     private static MultiUserChat room(TestClient who) throws Exception {
         return MultiUserChatManager.getInstanceFor(who.connection())
-                .getMultiUserChat(JidCreate.entityBareFrom("talk@conference." + TestCluster.DOMAIN));
+                .getMultiUserChat(JidCreate.entityBareFrom("talk@conference." + ProcessCluster.DOMAIN));
     }
 
     /** Returns the read-only commands that need no arguments. */

@@ -32,7 +32,7 @@ final class WebClientsIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    private static TestCluster cluster;
+    private static ProcessCluster cluster;
     private static NodeProcess node;
     private static LocalPages pages;
     private static Browser browser;
@@ -45,16 +45,16 @@ final class WebClientsIT {
                     Files.isDirectory(SCRIPTS.resolve("node_modules").resolve(client)),
                     "skipped: " + client + " is not installed (npm ci in deploy/system-tests/src/test/javascript)");
         }
-        cluster = TestCluster.onLoopback().withCheapJava();
+        cluster = ProcessCluster.onLoopback().withCheapJava();
         node = cluster.node(1);
         node.start();
         pages = new LocalPages(SCRIPTS);
         browser = Browser.startOrSkip(node.directory());
         node.awaitConsole();
-        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", ProcessCluster.DOMAIN);
         for (String user : new String[] {"alice", "bob", "carol", "dave"}) {
             node.commandWithInput(
-                    PASSWORD + "\n", "xmpp", "user", "add", user + "@" + TestCluster.DOMAIN, "--password-file", "-");
+                    PASSWORD + "\n", "xmpp", "user", "add", user + "@" + ProcessCluster.DOMAIN, "--password-file", "-");
         }
     }
 
@@ -118,7 +118,7 @@ final class WebClientsIT {
             browser.open(pages.address("clients.html"));
             String login = callPage("logIn", client, service, "alice", PASSWORD);
             // With Bind 2, the requested resource is only the prefix of the one that the server assigns.
-            assertTrue(login.matches("new alice@" + TestCluster.DOMAIN + "/page(/[0-9a-f]+)?"), login);
+            assertTrue(login.matches("new alice@" + ProcessCluster.DOMAIN + "/page(/[0-9a-f]+)?"), login);
             String alice = login.substring("new ".length());
             assertEquals("sent", callPage("send", bob.jid(), "<b>Grüße</b>"));
             bob.awaitBody("<b>Grüße</b>");
@@ -146,8 +146,8 @@ final class WebClientsIT {
 
     @Test
     void converseUploadsEncryptsAndShowsTheHistoryOnASecondDevice() throws Exception {
-        String carol = "carol@" + TestCluster.DOMAIN;
-        String dave = "dave@" + TestCluster.DOMAIN;
+        String carol = "carol@" + ProcessCluster.DOMAIN;
+        String dave = "dave@" + ProcessCluster.DOMAIN;
         try (LocalPages davesLaptop = new LocalPages(SCRIPTS);
                 LocalPages carolsLaptop = new LocalPages(SCRIPTS);
                 LocalPages carolsPhone = new LocalPages(SCRIPTS);

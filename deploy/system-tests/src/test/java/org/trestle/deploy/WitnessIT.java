@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 final class WitnessIT {
     @Test
     void theOtherSiteGetsTheMessagesThatOnlyTheWitnessHas() throws Exception {
-        try (TestCluster cluster = TestCluster.onLoopback().withDefaultTimeouts()) {
+        try (ProcessCluster cluster = ProcessCluster.onLoopback().withDefaultTimeouts()) {
             NodeProcess east = cluster.node(1);
             NodeProcess west = cluster.node(2);
             NodeProcess witness = cluster.node(3);
@@ -57,7 +57,7 @@ final class WitnessIT {
         }
     }
 
-    private static boolean leads(TestCluster cluster, NodeProcess node) {
+    private static boolean leads(ProcessCluster cluster, NodeProcess node) {
         return cluster.status(node).startsWith("State: LEADER");
     }
 }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Nodes, usually three, that form a cluster through the console commands. */
-final class TestCluster implements AutoCloseable {
+final class ProcessCluster implements AutoCloseable {
     static final String DOMAIN = "trestle.test";
 
     private static final Duration LIMIT = Duration.ofSeconds(120);
@@ -27,24 +27,25 @@ final class TestCluster implements AutoCloseable {
     private final Path directory;
     private final List<NodeProcess> nodes;
 
-    private TestCluster(Path directory, List<NodeProcess> nodes) {
+    private ProcessCluster(Path directory, List<NodeProcess> nodes) {
         this.directory = directory;
         this.nodes = List.copyOf(nodes);
     }
 
     /** Creates nodes on 127.0.0.1 to 127.0.0.3, with free ports. */
-    static TestCluster onLoopback() throws IOException {
+    static ProcessCluster onLoopback() throws IOException {
         int base = Ports.free(NodeProcess.PORTS, List.of("127.0.0.1", "127.0.0.2", "127.0.0.3"));
         return of(base, i -> "127.0.0." + i, i -> List.of());
     }
 
     /** Creates nodes 1 to 3. {@code wrapper} supplies the command prefix for each node's process. */
-    static TestCluster of(int base, IntFunction<String> address, IntFunction<List<String>> wrapper) throws IOException {
+    static ProcessCluster of(int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
+            throws IOException {
         return of(3, base, address, wrapper);
     }
 
     /** Creates nodes 1 to {@code count}. */
-    static TestCluster of(int count, int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
+    static ProcessCluster of(int count, int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
             throws IOException {
         Path directory = Files.createTempDirectory(
                 "trestle-it-"); // The path must be short, because a socket path is limited to 107 characters.
@@ -53,23 +54,23 @@ final class TestCluster implements AutoCloseable {
             nodes.add(
                     new NodeProcess(directory.resolve("n" + i), "node" + i, address.apply(i), base, wrapper.apply(i)));
         }
-        return new TestCluster(directory, nodes);
+        return new ProcessCluster(directory, nodes);
     }
 
     /** Gives all nodes the product's timeouts, from their next start. */
-    TestCluster withDefaultTimeouts() {
+    ProcessCluster withDefaultTimeouts() {
         nodes.forEach(NodeProcess::useDefaultTimeouts);
         return this;
     }
 
     /** Gives all nodes {@link NodeProcess#CHEAP_JAVA}, from their next start. */
-    TestCluster withCheapJava() {
+    ProcessCluster withCheapJava() {
         nodes.forEach(NodeProcess::withCheapJava);
         return this;
     }
 
     /** Like {@link #withCheapJava}, but keeps the shipped options with {@code -Dtrestle.shipped=true}, as in the release check. */
-    TestCluster withCheapJavaUnlessShipped() {
+    ProcessCluster withCheapJavaUnlessShipped() {
         return Boolean.getBoolean("trestle.shipped") ? this : withCheapJava();
     }
 

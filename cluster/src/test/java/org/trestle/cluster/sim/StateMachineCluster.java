@@ -21,7 +21,7 @@ import org.trestle.cluster.state.MemberRecord;
  * A whole cluster that runs on simulated time in the test's thread. Each node has a log, the replicated state and its
  * facades. The apply barrier reads all nodes' applied indexes directly. Failure detection is left to the test.
  */
-public final class TestCluster {
+public final class StateMachineCluster {
     /** Slower than the default, so that a simulation has fewer events. */
     public static final LogTuning TUNING = new LogTuning(
             Duration.ofMillis(300), Duration.ofMillis(50), Duration.ofMillis(200), Duration.ofSeconds(5), 64L << 20);
@@ -44,7 +44,7 @@ public final class TestCluster {
     private List<TestNode> all = List.of();
     private Observer observer = new Observer() {};
 
-    public TestCluster(long seed) {
+    public StateMachineCluster(long seed) {
         network = new SimNetwork(timers, seed);
         engine = new MemoryEngine(seed + 1);
     }
@@ -66,7 +66,7 @@ public final class TestCluster {
     }
 
     /** Starts {@code size} nodes, joins them to the first one by one, and announces each as up. */
-    public TestCluster form(int size) {
+    public StateMachineCluster form(int size) {
         for (int i = 0; i < size; i++) {
             TestNode node = start(id(i + 1), i + 1, i == 0 ? Start.BOOTSTRAP : Start.JOIN);
             if (i > 0) {
