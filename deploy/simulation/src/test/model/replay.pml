@@ -259,7 +259,7 @@ init {
         k = 0
     }
     do
-    /* The sender's session: the log entry, and later a handover, a failover, or the repeated handover of an interrupted move. */
+    /* The sender's session: the log entry, and later a transfer, a failover, or the repeated transfer of an interrupted move. */
     :: d_step { senderEpoch < SMOVES -> senderEpoch++ }
     :: d_step { current < senderEpoch -> restore(current, owners[current].size, owners[current].settled, owners[current].refused) }
     :: d_step { current < senderEpoch && CRASHES -> crash();

@@ -9,7 +9,7 @@ import org.trestle.cluster.log.MemberTopology.LeaderRank;
 
 /**
  * Decides when a leader hands over because of its disk. Every commit waits for the leader's flush, but only for the
- * fastest followers. A handover therefore helps if the other voters form a much faster quorum. {@link BlockedLeaderHandler} acts
+ * fastest followers. A transfer therefore helps if the other voters form a much faster quorum. {@link BlockedLeaderHandler} acts
  * sooner if a single flush is very long. Runs on the Raft thread.
  */
 final class SlowDiskPolicy {
@@ -30,7 +30,7 @@ final class SlowDiskPolicy {
 
     private final TimedLogDisk disk;
 
-    /** Grows with each handover, because a disk may be slow only while its node leads. */
+    /** Grows with each transfer, because a disk may be slow only while its node leads. */
     private long waitNanos = MIN_WAIT_NANOS;
 
     private long handedOverAt;
@@ -74,7 +74,7 @@ final class SlowDiskPolicy {
                 .orElse(null);
     }
 
-    /** Returns whether a voter would soon hand the leadership back. The threshold is lower than that for a handover. */
+    /** Returns whether a voter would soon hand the leadership back. The threshold is lower than that for a transfer. */
     boolean isTooSlowToLead(MemberId candidate, List<Voter> voters, int quorum) {
         for (Voter voter : voters) {
             if (voter.id().equals(candidate)) {

@@ -190,7 +190,7 @@ public abstract class EngineConformance {
             }
             AtomicLong worst = new AtomicLong();
             for (int i = 0; i < 3; i++) { // both the new and the former leader keep reporting quorum contact
-                nodes.handOver(
+                nodes.transfer(
                         nodes.leader(),
                         () -> nodes.all.forEach(node -> worst.accumulateAndGet(
                                 nodes.hub.timers().nanos() - node.log().status().lastQuorumContact(), Math::max)));
@@ -332,7 +332,7 @@ public abstract class EngineConformance {
         try (LogCluster nodes = nodes().form(3)) {
             Node leader = nodes.leader();
             WriteLoad load = new WriteLoad(nodes, 1);
-            long took = millis(() -> nodes.handOver(leader, () -> {}));
+            long took = millis(() -> nodes.transfer(leader, () -> {}));
             MeasurementReport.note("handing over leadership", took + " ms");
             nodes.expect(nodes.leader() != leader, "another node is the leader");
             load.finish();

@@ -222,7 +222,7 @@ public final class LogCluster implements AutoCloseable {
     }
 
     /** Transfers leadership and waits until any node has been elected in a later term. */
-    public void handOver(Node leader, Runnable meanwhile) {
+    public void transfer(Node leader, Runnable meanwhile) {
         long term = leader.log().status().term();
         get(leader.log().transferLeadership());
         await("a leader of a later term", SOON, () -> {

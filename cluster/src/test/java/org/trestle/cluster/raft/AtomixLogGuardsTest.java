@@ -138,7 +138,7 @@ final class AtomixLogGuardsTest {
     void logReadersAreClosed() {
         try (LogCluster nodes = nodes(10).form(3)) {
             for (int i = 0; i < 12; i++) {
-                nodes.handOver(nodes.leader(), () -> {});
+                nodes.transfer(nodes.leader(), () -> {});
             }
             for (Node node : nodes.all) {
                 int open = ((AtomixLog) node.log()).openReaders();

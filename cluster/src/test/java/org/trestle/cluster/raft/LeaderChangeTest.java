@@ -48,7 +48,7 @@ final class LeaderChangeTest {
     @Test
     @Tag("slow")
     @Tag("selection")
-    void aHandoverSucceedsAlthoughAVoterHasJustHeardTheFormerLeader(@TempDir Path directory) {
+    void aTransferSucceedsAlthoughAVoterHasJustHeardTheFormerLeader(@TempDir Path directory) {
         withCluster(directory, () -> {
             for (int number = 4; number <= 5; number++) {
                 cluster.await("a join", cluster.start(number, Start.JOIN).log().join(List.of(node(1).id)), TIMEOUT);

@@ -76,7 +76,7 @@ public final class SlowDiskScenarios implements AutoCloseable {
     public void theLeaderIsReplacedWithinFifteenSeconds() {
         medianMillis(cluster.alive(), 100, 30);
         slowDown();
-        expectHandover(10);
+        expectTransfer(10);
     }
 
     public void aLeaderThatFlushesInTheBackgroundIsReplaced() {
@@ -86,17 +86,17 @@ public final class SlowDiskScenarios implements AutoCloseable {
 
     public void aLeaderWithFewCommandsIsReplaced() {
         slowDown();
-        expectHandover(1);
+        expectTransfer(1);
     }
 
     public void aLeaderIsReplacedIfEveryThirdFlushIsSlow() {
         int[] flushes = new int[flushMillis.length];
         cluster.flushTime =
                 node -> Duration.ofMillis(++flushes[node.number - 1] % 3 == 0 ? flushMillis[node.number - 1] : 0);
-        expectHandover(10);
+        expectTransfer(10);
     }
 
-    private void expectHandover(int perSecond) {
+    private void expectTransfer(int perSecond) {
         List<Node> healthy = cluster.alive().subList(1, flushMillis.length);
         long began = cluster.timers.nanos();
         long[] electedAt = {Long.MAX_VALUE};

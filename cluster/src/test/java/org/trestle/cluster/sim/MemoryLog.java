@@ -139,7 +139,7 @@ final class MemoryLog implements ReplicatedLog {
     }
 
     boolean acceptsCommands() {
-        return leading() && !members.isPausedForHandOver();
+        return leading() && !members.isPausedForTransfer();
     }
 
     @Nullable
@@ -482,7 +482,7 @@ final class MemoryLog implements ReplicatedLog {
 
     @Override
     public CompletionStage<Void> transferLeadership() {
-        return members.handOver(nanos() + setting.tuning.submit().toNanos());
+        return members.transfer(nanos() + setting.tuning.submit().toNanos());
     }
 
     // ---- status

@@ -22,7 +22,7 @@ final class MemoryMembers {
     /** How long joining and removing are retried. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration HANDOVER_PAUSE = Duration.ofSeconds(1);
+    private static final Duration TRANSFER_PAUSE = Duration.ofSeconds(1);
 
     private static final byte[] NOT_NOW = {0};
     private static final byte[] DONE = {1};
@@ -143,20 +143,20 @@ final class MemoryMembers {
     }
 
     /** Asks the first up-to-date member to start an election immediately. */
-    CompletionStage<Void> handOver(long deadline) {
+    CompletionStage<Void> transfer(long deadline) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        pausedUntilNanos = log.nanos() + HANDOVER_PAUSE.toNanos();
+        pausedUntilNanos = log.nanos() + TRANSFER_PAUSE.toNanos();
         done.whenComplete((none, failure) -> pausedUntilNanos = 0);
-        handOver(done, deadline);
+        transfer(done, deadline);
         return done;
     }
 
     /** Returns whether the leader refuses commands, so that its successor can catch up. */
-    boolean isPausedForHandOver() {
+    boolean isPausedForTransfer() {
         return pausedUntilNanos != 0 && log.nanos() - pausedUntilNanos < 0;
     }
 
-    private void handOver(CompletableFuture<Void> done, long deadline) {
+    private void transfer(CompletableFuture<Void> done, long deadline) {
         if (!log.leading()) {
             done.complete(null);
         } else if (log.nanos() > deadline) {
@@ -166,7 +166,7 @@ final class MemoryMembers {
                     .filter(voter -> !voter.equals(log.self()) && log.has(voter) == log.lastIndex())
                     .findFirst()
                     .ifPresent(voter -> log.ask(voter, "log.lead", new byte[0]));
-            log.afterHeartbeat(() -> handOver(done, deadline));
+            log.afterHeartbeat(() -> transfer(done, deadline));
         }
     }
 }

@@ -314,7 +314,7 @@ final class RoutingAndSessionWiring {
                                 requests,
                                 components::lastDisconnect,
                                 timers)::answer);
-        drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
+        drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newTransfer(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
         domains.onChanged(components::endMoved);
         serving = cluster.onServing(this::onServingChanged);

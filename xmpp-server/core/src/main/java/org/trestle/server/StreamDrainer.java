@@ -16,8 +16,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.component.ComponentDrainer;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.replication.SessionHandover;
 import org.trestle.xmpp.replication.SessionReplicator;
+import org.trestle.xmpp.replication.SessionTransfer;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PendingServiceRequests;
 import org.trestle.xmpp.session.Sessions;
@@ -77,7 +77,7 @@ final class StreamDrainer {
     private final Timers timers;
     private final Endpoints endpoints;
     private final Sessions sessions;
-    private final SessionHandover handover;
+    private final SessionTransfer transfer;
     private final SessionReplicator replicator;
     private final Object lock = new Object();
 
@@ -104,13 +104,13 @@ final class StreamDrainer {
             Timers timers,
             Endpoints endpoints,
             Sessions sessions,
-            SessionHandover handover,
+            SessionTransfer transfer,
             SessionReplicator replicator) {
         this.cluster = cluster;
         this.timers = timers;
         this.endpoints = endpoints;
         this.sessions = sessions;
-        this.handover = handover;
+        this.transfer = transfer;
         this.replicator = replicator;
         cluster.keepSessionsAfterFencing(true); // An earlier server of this process may have shut down.
     }
@@ -152,7 +152,7 @@ final class StreamDrainer {
     }
 
     /** Hands all resumable sessions over at once. Completes when that is done or impossible, and never fails. */
-    CompletionStage<Void> handOverForShutdown() {
+    CompletionStage<Void> transferForShutdown() {
         synchronized (lock) {
             CompletableFuture<Void> done = shutdown;
             if (done == null) {
@@ -184,7 +184,7 @@ final class StreamDrainer {
             if (closed) {
                 return;
             }
-            handover.enable(isActive());
+            transfer.enable(isActive());
             replicator.setDraining(isActive());
             updateAccepting();
             if (!isActive()) {
@@ -196,7 +196,7 @@ final class StreamDrainer {
                 if (componentDrainer != null) {
                     componentDrainer.step();
                 }
-                handover.step();
+                transfer.step();
                 disconnectClients();
             }
             if (stopping != null && isShutdownReady()) {
@@ -213,7 +213,7 @@ final class StreamDrainer {
      */
     private void updateAccepting() {
         boolean components = otherNodes == null && shutdown == null;
-        String redirect = components && !handover.isPossible() ? host : null;
+        String redirect = components && !transfer.isPossible() ? host : null;
         boolean clients = components && (host == null || redirect != null);
         sessions.redirectTo(redirect);
         if (clients != acceptsClients || components != acceptsComponents) {
@@ -236,7 +236,7 @@ final class StreamDrainer {
             if (session.hasFinalInput()) {
                 continue;
             }
-            boolean keep = session.isResumable() && handover.isPossible();
+            boolean keep = session.isResumable() && transfer.isPossible();
             if (!keep && (redirector == null || !mayRedirect(session, redirector))) {
                 continue;
             }
@@ -251,7 +251,7 @@ final class StreamDrainer {
                 reachedAtNanos.put(session.id(), since);
             }
             if (keep) {
-                handOver(session, Duration.ofNanos(now - since));
+                transfer(session, Duration.ofNanos(now - since));
             } else if (redirector != null) {
                 session.lifecycle()
                         .redirectWhenDrained(
@@ -289,10 +289,10 @@ final class StreamDrainer {
         return shutdown == null && !justBound && redirector.hasTargets();
     }
 
-    private void handOver(ClientSession session, Duration waited) {
+    private void transfer(ClientSession session, Duration waited) {
         session.lifecycle().disconnectForDrain();
         if (shutdown != null || waited.compareTo(RESUME_GRACE) >= 0) {
-            handover.offer(session, waited.compareTo(ACK_TIMEOUT) > 0);
+            transfer.offer(session, waited.compareTo(ACK_TIMEOUT) > 0);
         }
     }
 
@@ -300,14 +300,14 @@ final class StreamDrainer {
         if (!cluster.serving()) {
             return true;
         }
-        int left = handover.orphanedCount() + count(session -> session.isRestoring() || session.isResumable());
+        int left = transfer.orphanedCount() + count(session -> session.isRestoring() || session.isResumable());
         if (timers.nanos() - shutdownDeadline >= 0) {
-            LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
+            LOG.warn("the transfer did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
             return true;
         }
         return endpoints.all().stream().noneMatch(Endpoint::hasFinalInput)
-                && !handover.isInProgress()
-                && (left == 0 || !handover.isPossible() || handover.isRefusedByAll());
+                && !transfer.isInProgress()
+                && (left == 0 || !transfer.isPossible() || transfer.isRefusedByAll());
     }
 
     private int count(Predicate<ClientSession> filter) {
@@ -323,11 +323,11 @@ final class StreamDrainer {
                 return new DrainProgress(sessions.size(), components, null, false);
             }
             return new DrainProgress(
-                    sessions.size() + handover.orphanedCount(),
+                    sessions.size() + transfer.orphanedCount(),
                     components,
                     componentDrainer == null ? null : componentDrainer.moving(),
                     cluster.serving()
-                            && (handover.isInProgress() || !cluster.standbys().isDispensable()));
+                            && (transfer.isInProgress() || !cluster.standbys().isDispensable()));
         }
     }
 
@@ -342,7 +342,7 @@ final class StreamDrainer {
         synchronized (lock) {
             closed = true;
             cancelStep();
-            handover.enable(false);
+            transfer.enable(false);
             if (shutdown != null) {
                 shutdown.complete(null);
             }

@@ -49,8 +49,8 @@ public final class XmppServer {
     /** How long {@link #close} waits for peers to end their streams and for their directory entries to be removed. */
     public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The longest that {@link #handOver} takes. */
-    public static final Duration HANDOVER_TIMEOUT = StreamDrainer.SHUTDOWN_TIMEOUT;
+    /** The longest that {@link #transferSessions} takes. */
+    public static final Duration TRANSFER_TIMEOUT = StreamDrainer.SHUTDOWN_TIMEOUT;
 
     private static final Logger LOG = LoggerFactory.getLogger(XmppServer.class);
     private static final String STOPPING = "this node is being stopped; connect to another node";
@@ -298,8 +298,8 @@ public final class XmppServer {
     }
 
     /** Refuses new connections and moves the resumable sessions to other nodes, in preparation for closing. Never fails. */
-    public CompletionStage<Void> handOver() {
-        return core.drainer().handOverForShutdown();
+    public CompletionStage<Void> transferSessions() {
+        return core.drainer().transferForShutdown();
     }
 
     /** Returns the sessions and connections that still depend on this node during a drain. Thread-safe. */

@@ -83,7 +83,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         alice.expectMessage("1");
         cluster.settle();
         TestCluster.Node standby = cluster.node(1);
-        standby.jammed(true); // The handover waits for the last frames of the lost node.
+        standby.jammed(true); // The transfer waits for the last frames of the lost node.
         loseNode(0);
         alice.resuming(standby, new Peer(cluster.loop(), (BareJid) alice.jid.bare()), id, 0);
         TestCluster.awaitCondition(
@@ -513,7 +513,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aHandoverReplaysInFlightStanzas() throws Exception {
+    void aTransferReplaysInFlightStanzas() throws Exception {
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "1");

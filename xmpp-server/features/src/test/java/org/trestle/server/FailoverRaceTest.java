@@ -221,7 +221,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.settle();
         TestCluster.Node standby = cluster.node(2);
         assertEquals(standby.id, standby.standbys.standbyOf(cluster.node(0).id));
-        standby.jammed(true); // The handover waits for the last frames of the lost node.
+        standby.jammed(true); // The transfer waits for the last frames of the lost node.
         loseNode(1);
         alice.chat(bob.jid, "before the move");
         cluster.settle();
@@ -352,7 +352,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         sendDirectly(alice, "before the move");
         cluster.settle();
         TestCluster.Node previous = cluster.node(1);
-        Function<byte[], CompletionStage<byte[]>> handover = previous.answers.get("session-copy");
+        Function<byte[], CompletionStage<byte[]>> transfer = previous.answers.get("session-copy");
         previous.answers.put("session-copy", request -> new CompletableFuture<>());
         bob.resuming(cluster.node(2), new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
         awaitBobOn(cluster.node(2));
@@ -364,7 +364,7 @@ final class FailoverRaceTest extends ArchiveFixture {
             cluster.timers.advance(Duration.ofMillis(100));
             cluster.settle();
         }
-        previous.answers.put("session-copy", handover);
+        previous.answers.put("session-copy", transfer);
         loseNode(2);
         cluster.settle();
 
@@ -398,7 +398,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         sendDirectly(alice, "queued");
         cluster.settle();
         TestCluster.Node standby = cluster.node(2);
-        standby.jammed(true); // The handover waits for the last frames of the lost node.
+        standby.jammed(true); // The transfer waits for the last frames of the lost node.
         loseNode(1);
         bob.resuming(standby, new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
         TestCluster.awaitCondition(

@@ -159,7 +159,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aRetriedPresenceDoesNotReplaceALaterOneAfterAHandover() throws Exception {
+    void aRetriedPresenceDoesNotReplaceALaterOneAfterATransfer() throws Exception {
         String id = meet();
         cluster.log().stall(cluster.node(0).id);
         alice.send(status("old"));

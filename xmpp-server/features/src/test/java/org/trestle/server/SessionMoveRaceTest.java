@@ -322,18 +322,18 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         await(cluster.node(0).standbys.setAcceptsReplicas(false));
         cluster.settle();
         assertNull(next.standbys.standbyOf(next.id));
-        Function<byte[], CompletionStage<byte[]>> handover =
+        Function<byte[], CompletionStage<byte[]>> transfer =
                 cluster.node(1).answers.get("session-copy");
-        CompletableFuture<Void> mayHandOver = new CompletableFuture<>();
-        cluster.node(1).answers.put("session-copy", request -> mayHandOver.thenCompose(now -> handover.apply(request)));
+        CompletableFuture<Void> mayTransfer = new CompletableFuture<>();
+        cluster.node(1).answers.put("session-copy", request -> mayTransfer.thenCompose(now -> transfer.apply(request)));
         CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
-        TestCluster.awaitCondition("the session has moved", () -> mayHandOver.getNumberOfDependents() > 0);
+        TestCluster.awaitCondition("the session has moved", () -> mayTransfer.getNumberOfDependents() > 0);
         await(next.standbys.confirmStandby(next.standbys.majority().get(0)));
 
         cluster.log().lag(next.id, true);
         carol.chat(bob.jid, "before the snapshot");
         cluster.settle();
-        mayHandOver.complete(null);
+        mayTransfer.complete(null);
         await(attempt);
         loseNode(2);
 
@@ -347,11 +347,11 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         loseNode(1);
         TestCluster.Node next = cluster.node(0);
         TestCluster.Node standby = cluster.node(2);
-        Function<byte[], CompletionStage<byte[]>> handover = standby.answers.get("session-copies");
+        Function<byte[], CompletionStage<byte[]>> transfer = standby.answers.get("session-copies");
         CompletableFuture<byte[]> state = new CompletableFuture<>();
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         standby.answers.put("session-copies", request -> {
-            handover.apply(request).thenAccept(state::complete);
+            transfer.apply(request).thenAccept(state::complete);
             return answer;
         });
         cluster.settle();
@@ -448,7 +448,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     @Test
-    void aHandoverWaitsForTheSessionsDirectStanzas() throws Exception {
+    void aTransferWaitsForTheSessionsDirectStanzas() throws Exception {
         String id = enabled(bob);
         cluster.settle();
         cluster.node(0).jammed(true);
@@ -466,14 +466,14 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     }
 
     private void beginMoveWithoutState(TestCluster.Node next, String id) throws Exception {
-        Function<byte[], CompletionStage<byte[]>> handover =
+        Function<byte[], CompletionStage<byte[]>> transfer =
                 cluster.node(1).answers.get("session-copy");
         CompletableFuture<byte[]> asked = new CompletableFuture<>();
         cluster.node(1)
                 .answers
                 .put(
                         "session-copy",
-                        request -> asked.complete(request) ? new CompletableFuture<>() : handover.apply(request));
+                        request -> asked.complete(request) ? new CompletableFuture<>() : transfer.apply(request));
         bob.resuming(next, newConnection(), id, 0);
         await(asked);
     }

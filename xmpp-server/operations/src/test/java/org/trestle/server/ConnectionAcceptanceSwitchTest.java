@@ -84,7 +84,7 @@ final class ConnectionAcceptanceSwitchTest extends WebServers {
 
     @Test
     void aStoppingNodeRefuses() throws Exception {
-        servers.get(0).handOver();
+        servers.get(0).transferSessions();
         assertRefuses();
     }
 
@@ -130,7 +130,7 @@ final class ConnectionAcceptanceSwitchTest extends WebServers {
     @Test
     void aBoshSessionThatIsStillHereIsServedWhileNewOnesAreRefused() throws Exception {
         BoshWire bosh = BoshWire.client(port(0), "alice", "bosh");
-        servers.get(0).handOver();
+        servers.get(0).transferSessions();
         assertRefuses();
         bosh.until(bosh.send("<iq xmlns='jabber:client' type='get' id='p1'><ping xmlns='urn:xmpp:ping'/></iq>"), "p1");
     }

@@ -198,10 +198,10 @@ final class Incidents {
                 && cluster.suspensions().stream()
                         .filter(waiting -> client.startsWith(waiting.user()))
                         .filter(waiting -> waiting.standby().equals(outage.node()))
-                        .anyMatch(waiting -> outage.overlaps(waiting.micros(), handoverAfter(waiting)));
+                        .anyMatch(waiting -> outage.overlaps(waiting.micros(), transferAfter(waiting)));
     }
 
-    private long handoverAfter(SimCluster.Suspension waiting) {
+    private long transferAfter(SimCluster.Suspension waiting) {
         return cluster.moves().stream()
                 .filter(move -> move.user().equals(waiting.user()) && move.micros() > waiting.micros())
                 .mapToLong(move -> move.micros() + REPLICATION_MICROS)

@@ -50,7 +50,7 @@ final class ExpectedReplicas {
     private final Timers timers;
     private final Function<Binding, CompletionStage<Boolean>> isMoving;
 
-    /** @param isMoving see {@link HandoverStates#isMoving} */
+    /** @param isMoving see {@link TransferStates#isMoving} */
     ExpectedReplicas(
             ResourceBudget budget,
             JidPriorityClassifier priorities,

@@ -102,11 +102,11 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     }
 
     /**
-     * Creates the {@link SessionHandover} that moves detached sessions off a draining node. {@code loops} chooses the
+     * Creates the {@link SessionTransfer} that moves detached sessions off a draining node. {@code loops} chooses the
      * event loop of an adopted session.
      */
-    public SessionHandover newHandover(Supplier<? extends EventExecutor> loops) {
-        return new SessionHandover(cluster, sessions, migration, replicator, loops);
+    public SessionTransfer newTransfer(Supplier<? extends EventExecutor> loops) {
+        return new SessionTransfer(cluster, sessions, migration, replicator, loops);
     }
 
     /**

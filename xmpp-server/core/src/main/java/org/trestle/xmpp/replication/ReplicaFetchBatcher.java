@@ -34,15 +34,15 @@ final class ReplicaFetchBatcher {
     private record Request(String moveId, CompletableFuture<byte[]> state) {}
 
     private final NodeRpc rpc;
-    private final MigratedSessionStateCache handovers;
+    private final MigratedSessionStateCache transfers;
 
     /** The waiting requests of each node that has a batch in flight. Guarded by itself. */
     private final Map<NodeId, Deque<Request>> queues = new HashMap<>();
 
-    /** @param handovers the states with which this node answers the batches of other nodes */
-    ReplicaFetchBatcher(NodeRpc rpc, MigratedSessionStateCache handovers) {
+    /** @param transfers the states with which this node answers the batches of other nodes */
+    ReplicaFetchBatcher(NodeRpc rpc, MigratedSessionStateCache transfers) {
         this.rpc = rpc;
-        this.handovers = handovers;
+        this.transfers = transfers;
         rpc.register(SUBJECT, this::answer);
     }
 
@@ -108,7 +108,7 @@ final class ReplicaFetchBatcher {
     private CompletionStage<byte[]> answer(byte[] request) {
         List<Request> batch = new String(request, StandardCharsets.UTF_8)
                 .lines()
-                .map(moveId -> new Request(moveId, handovers.state(moveId)))
+                .map(moveId -> new Request(moveId, transfers.state(moveId)))
                 .toList();
         return CompletableFuture.allOf(batch.stream().map(Request::state).toArray(CompletableFuture<?>[]::new))
                 .handle((done, failure) -> {
@@ -119,7 +119,7 @@ final class ReplicaFetchBatcher {
                             out.writeInt(OMITTED);
                         } else {
                             out.writeInt(state.length).writeBytes(state);
-                            handovers.fetched(each.moveId, state.length);
+                            transfers.fetched(each.moveId, state.length);
                         }
                     }
                     return ByteBufUtil.getBytes(out);

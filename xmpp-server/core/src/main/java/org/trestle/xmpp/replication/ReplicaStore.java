@@ -65,7 +65,7 @@ final class ReplicaStore implements SessionReplicas {
     private final BoundedSessionReplicaMap replicas;
     private final ExpectedReplicas expected;
     private final ReplicaRecovery recovery;
-    private final HandoverStates handovers;
+    private final TransferStates transfers;
     private final LostNodes lost;
 
     /** For each session, the node that sent its replica. */
@@ -127,8 +127,8 @@ final class ReplicaStore implements SessionReplicas {
         this.priorities = priorities;
         this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
-        this.handovers = new HandoverStates(cluster, router, timers, budget.limit());
-        this.expected = new ExpectedReplicas(budget, priorities, timers, handovers::isMoving);
+        this.transfers = new TransferStates(cluster, router, timers, budget.limit());
+        this.expected = new ExpectedReplicas(budget, priorities, timers, transfers::isMoving);
         this.lost = new LostNodes(cluster);
     }
 
@@ -383,8 +383,8 @@ final class ReplicaStore implements SessionReplicas {
         return replicas.size();
     }
 
-    HandoverStates handovers() {
-        return handovers;
+    TransferStates transfers() {
+        return transfers;
     }
 
     LostNodes lost() {
@@ -433,13 +433,13 @@ final class ReplicaStore implements SessionReplicas {
         SessionReplica earlier = removeReplica(session);
         boolean hasEarlier = false;
         if (earlier != null && departure != null && departure.moveId.equals(move.id())) {
-            handovers.promise(departure.moveId, departure.session);
+            transfers.promise(departure.moveId, departure.session);
             provide(session, earlier, departure);
             hasEarlier = true;
         }
         boolean isGone = move.from().equals(before.node()) || lost.isLostAfter(move.from(), move.index());
         CompletionStage<SessionReplica> state = hasEarlier && isGone
-                ? handovers.fetch(move.id()).thenApply(SessionReplica::readHandover)
+                ? transfers.fetch(move.id()).thenApply(SessionReplica::readTransfer)
                 : fetch.apply(move);
         synchronized (collected) {
             collected.continueInterruptedMove(move.index(), state);
@@ -474,35 +474,35 @@ final class ReplicaStore implements SessionReplicas {
         // still has the object.
         if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
-            handovers.promise(move.id(), before);
+            transfers.promise(move.id(), before);
             fromLog.now(local.loop(), () -> {
                 ReplicaWriter.of(local).stopFollowingLog();
-                local.lifecycle().whenRestored(() -> handovers.provide(move.id(), local, committed));
+                local.lifecycle().whenRestored(() -> transfers.provide(move.id(), local, committed));
             });
         } else if (before.waiting() && source != null) {
             // The replica follows the log until it is handed over, because the new node may fail before that.
-            handOverWhenDrained(session, new Departure(before, move.id(), move.index(), source, committed), false);
+            transferWhenDrained(session, new Departure(before, move.id(), move.index(), source, committed), false);
         } else {
-            handovers.refuse(move.id());
+            transfers.refuse(move.id());
         }
     }
 
     /** Returns the state that this node provides for a move that it has applied. On a standby, that is the replica of a session whose
      * node was lost before it had handed the session over. */
-    CompletionStage<byte[]> handOverReplica(String moveId) {
+    CompletionStage<byte[]> transferReplica(String moveId) {
         String session = SessionMove.sessionOf(moveId);
         Departure departure = departures.get(session);
         if (departure != null && departure.moveId.equals(moveId) && departures.remove(session, departure)) {
-            handOverWhenDrained(session, departure, true);
-        } else if (!handovers.cache().contains(moveId)) {
-            return CompletableFuture.failedFuture(HandoverStates.unknownSession());
+            transferWhenDrained(session, departure, true);
+        } else if (!transfers.cache().contains(moveId)) {
+            return CompletableFuture.failedFuture(TransferStates.unknownSession());
         }
-        return handovers.fetch(moveId);
+        return transfers.fetch(moveId);
     }
 
     /** @param isFirstMove whether no other move has followed the replica's last change, so that it cannot be outdated */
-    private void handOverWhenDrained(String session, Departure move, boolean isFirstMove) {
-        handovers.promise(move.moveId, move.session);
+    private void transferWhenDrained(String session, Departure move, boolean isFirstMove) {
+        transfers.promise(move.moveId, move.session);
         // This node may next expect a snapshot from the session's new node.
         SessionReplica collected = expected.remove(session, move.source);
         awaitingFrames.put(session, move);
@@ -533,7 +533,7 @@ final class ReplicaStore implements SessionReplicas {
         }
         replica.whenComplete(timers, router).whenComplete((complete, failure) -> {
             if (failure == null) {
-                handovers.provide(move.moveId, complete, move.committed);
+                transfers.provide(move.moveId, complete, move.committed);
             } else {
                 refuse(session, replica, move);
             }
@@ -542,7 +542,7 @@ final class ReplicaStore implements SessionReplicas {
 
     /** Reroutes what was collected for a session whose state is lost. The senders forgot those stanzas at its move. */
     private void refuse(String session, @Nullable SessionReplica collected, Departure move) {
-        handovers.refuse(move.moveId);
+        transfers.refuse(move.moveId);
         if (collected != null) {
             cluster.bus().loop().execute(() -> {
                 synchronized (collected) {
@@ -581,9 +581,9 @@ final class ReplicaStore implements SessionReplicas {
                 && unfinished.standby() == null
                 && unfinished.from().equals(cluster.self())) {
             // No other node had a replica, so the last copy is the state that this node has handed over.
-            handovers
+            transfers
                     .fetch(unfinished.id())
-                    .thenAccept(state -> rerouteUnacknowledged(binding.session(), SessionReplica.readHandover(state)));
+                    .thenAccept(state -> rerouteUnacknowledged(binding.session(), SessionReplica.readTransfer(state)));
         }
         if (awaitingFrames.containsKey(binding.session())) {
             return; // The session's new node still gets the replica, and reroutes its stanzas.
@@ -658,7 +658,7 @@ final class ReplicaStore implements SessionReplicas {
             });
         }
         // The previous node of a session may still fail before it has handed the session over.
-        departed.forEach((replica, binding) -> handovers.isMoving(binding).thenAccept(isMoving -> {
+        departed.forEach((replica, binding) -> transfers.isMoving(binding).thenAccept(isMoving -> {
             if (!isMoving) {
                 found.add(replica);
             }

@@ -70,7 +70,7 @@ final class SessionMigration implements RemoteResumption {
     private final Endpoints endpoints;
     private final SessionReplicator replicator;
     private final Timers timers;
-    private final HandoverFallback fallback;
+    private final TransferFallback fallback;
     private final Map<String, IncomingSession> incoming = new ConcurrentHashMap<>();
 
     /** The number of each session's moves to this node that have timed out, and may still take effect. */
@@ -82,7 +82,7 @@ final class SessionMigration implements RemoteResumption {
         this.endpoints = endpoints;
         this.replicator = replicator;
         this.timers = sessions.context().timers();
-        this.fallback = new HandoverFallback(cluster, replicator, timers);
+        this.fallback = new TransferFallback(cluster, replicator, timers);
     }
 
     void nodeLost() {

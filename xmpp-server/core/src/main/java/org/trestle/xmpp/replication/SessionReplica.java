@@ -552,7 +552,7 @@ final class SessionReplica {
      * Encodes the replica for the node that takes the session over, followed by the sequence number of the client's
      * last committed room message, and by the journal. A journal of stanzas follows an empty one of fingerprints.
      */
-    void writeForHandover(ByteBuf out) {
+    void writeForTransfer(ByteBuf out) {
         write(out);
         out.writeInt(committed);
         if (journal instanceof ReplayJournal) {
@@ -563,7 +563,7 @@ final class SessionReplica {
         }
     }
 
-    static SessionReplica readHandover(byte[] bytes) {
+    static SessionReplica readTransfer(byte[] bytes) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         SessionReplica replica = read(in);
         replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;

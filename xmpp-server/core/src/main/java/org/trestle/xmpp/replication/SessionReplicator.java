@@ -115,7 +115,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.store =
                 new ReplicaStore(cluster, endpoints, fromLog, router, timers, limits, memory.replicas(), priorities);
         this.barrier = new SharedBarrier(this::awaitPeers);
-        this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers().cache());
+        this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.transfers().cache());
         this.predecessors = new PredecessorNumbers(cluster, endpoints);
         store.scheduleCleanup();
         subscriptions = List.of(
@@ -123,7 +123,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 store::close,
                 new StandbyBalancer(cluster, timers)::close);
 
-        cluster.rpc().register(FETCH_SUBJECT, move -> store.handovers().fetch(text(move)));
+        cluster.rpc().register(FETCH_SUBJECT, move -> store.transfers().fetch(text(move)));
         cluster.rpc().register(QUEUES_SUBJECT, session -> findQueuedStanza(text(session)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
             if (!cluster.hasValidLease()) {
@@ -614,7 +614,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         String move = of.id();
         CompletionStage<byte[]> answer;
         if (node.equals(cluster.self())) {
-            answer = store.handovers().fetch(move);
+            answer = store.transfers().fetch(move);
         } else if (isReplica) {
             // Only replicas are fetched in batches. A live session may take long to hand over, and would delay the
             // others.
@@ -622,7 +622,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         } else {
             answer = attempt(node, move, MAX_FETCH_ATTEMPTS);
         }
-        return answer.thenApply(SessionReplica::readHandover);
+        return answer.thenApply(SessionReplica::readTransfer);
     }
 
     /**

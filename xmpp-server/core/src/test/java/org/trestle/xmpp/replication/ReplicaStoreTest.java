@@ -67,17 +67,17 @@ final class ReplicaStoreTest {
 
     /** The lost node recovers, hands the session over itself, and gets it back before the wait for its last frames ends. */
     @Test
-    void aLateHandoverLeavesTheReplicaOfASessionThatHasReturnedToItsNode() throws Exception {
+    void aLateTransferLeavesTheReplicaOfASessionThatHasReturnedToItsNode() throws Exception {
         receiveSnapshot(0);
         moveFrom(FIRST, 10);
         cluster.node(0).jammed(true);
         store.nodeLost(FIRST);
-        CompletionStage<byte[]> handover = store.handOverReplica(SessionMove.id(SESSION, 10));
+        CompletionStage<byte[]> transfer = store.transferReplica(SessionMove.id(SESSION, 10));
         moveFrom(SECOND, 11);
         receiveSnapshot(11);
 
         cluster.node(0).jammed(false);
-        boolean isRefused = TestCluster.await(handover.handle((state, failure) -> failure != null));
+        boolean isRefused = TestCluster.await(transfer.handle((state, failure) -> failure != null));
         assertTrue(store.hasCurrentReplica(SESSION));
         assertTrue(isRefused, "the state before the first move is gone");
     }

@@ -286,7 +286,7 @@ public final class Federation implements FederationService, FederationAdminOpera
      */
     private void finishClosing(long deadlineNanos, CompletableFuture<Void> closed) {
         boolean overdue = services.nanos() - deadlineNanos > 0;
-        if (overdue || !host.cluster().serving() || !links.handOver()) {
+        if (overdue || !host.cluster().serving() || !links.transfer()) {
             closeInboundStreams();
             boolean flushed = links.status().stream().noneMatch(link -> link.connected() && link.queuedStanzas() > 0);
             if (overdue

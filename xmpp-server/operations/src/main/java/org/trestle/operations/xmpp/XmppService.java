@@ -138,7 +138,7 @@ public final class XmppService {
         XmppServer running = server;
         if (running != null) {
             try {
-                Await.done(running.handOver(), XmppServer.HANDOVER_TIMEOUT.plus(TIMEOUT));
+                Await.done(running.transferSessions(), XmppServer.TRANSFER_TIMEOUT.plus(TIMEOUT));
             } catch (ConsoleException stalled) {
                 log.warn("stopping XMPP before all sessions were handed over: {}", stalled.getMessage());
             }

@@ -223,7 +223,7 @@ public final class SimNode {
         XmppServer running = server == null ? null : server.server();
         SimLoop worker = host.worker();
         CompletableFuture.completedFuture(null)
-                .thenComposeAsync(start -> running == null ? DONE : running.handOver(), worker)
+                .thenComposeAsync(start -> running == null ? DONE : running.transferSessions(), worker)
                 .thenComposeAsync(
                         done -> {
                             stopping = true;

@@ -88,7 +88,7 @@ public enum Mechanism {
     /** The watchdog finds a stuck thread. */
     STUCK_THREAD_FOUND(enters("ThreadWatchdog", "found")),
     /** A request for the state of a moving session is repeated. */
-    FETCH_RETRIED(enters("HandoverFallback$Fetch", "retry")),
+    FETCH_RETRIED(enters("TransferFallback$Fetch", "retry")),
     /** A node sends a batch of commands while an earlier one is in flight. */
     BATCH_PIPELINED(uses("command", "RaftClientSession", "submit")),
 

@@ -197,7 +197,7 @@ public final class Patches {
                     null),
             defect(Defect.RENEWAL_ASKS_NOBODY, "ExpiredLeaseRenewer", "mayHaveLed", status -> false),
             defect(Defect.NO_WATCHDOG, "StuckThreadHandler", "round", NOTHING),
-            defect(Defect.FETCH_TIMEOUT_ENDS_SESSION, "HandoverStates", "isDenial", failure -> true),
+            defect(Defect.FETCH_TIMEOUT_ENDS_SESSION, "TransferStates", "isDenial", failure -> true),
             defect(Defect.PRECONDITIONS_IGNORED, "ReplicatedTableState", "holds", condition -> true),
             defect(Defect.MOVE_NOT_SETTLED, "UnsettledMoves", "add", NOTHING),
             defect(Defect.DEFERRED_PRESENCE_NOT_REPLICATED, "ReplicaWriter", "presenceDeferred", NOTHING),

@@ -35,7 +35,7 @@ final class DomainLink {
 
     /**
      * How long this node relays stanzas to a link's new owner after it has handed the link over. Other nodes may not
-     * know of the handover yet, and still send their stanzas here.
+     * know of the transfer yet, and still send their stanzas here.
      */
     private static final Duration RELAY_PERIOD = Duration.ofSeconds(1);
 
@@ -350,11 +350,11 @@ final class DomainLink {
     }
 
     /**
-     * Starts or continues to hand the link over to the standby node. Returns true if there is work left: the handover
+     * Starts or continues to hand the link over to the standby node. Returns true if there is work left: the transfer
      * is in progress, or this node is still holding back stanzas for the link.
      */
-    boolean handOver() {
-        return sender == null ? holds > 0 || !forwarder.isEmpty() || !buffer.isEmpty() : sender.handOver();
+    boolean transfer() {
+        return sender == null ? holds > 0 || !forwarder.isEmpty() || !buffer.isEmpty() : sender.transfer();
     }
 
     /** Releases the link and its queued stanzas. Called when the server stops and no standby has taken the link over. */
@@ -392,7 +392,7 @@ final class DomainLink {
             answerConfirmationRequests();
         } else if (kind == FederationFrameType.CONFIRMED) {
             forwarder.confirmed(in.readLong());
-        } else if (kind == FederationFrameType.HAND_OVER) {
+        } else if (kind == FederationFrameType.TRANSFER) {
             if (from.equals(ownership.node())) {
                 ownership.claimWithOwnersReplica();
                 requestMissingReplica(from);

@@ -31,7 +31,7 @@ enum FederationFrameType {
     /** Sent to a former standby node: asks it to delete its replica of a link's queue. */
     DROP(7),
     /** Sent to the standby node: asks it to become the owner of an outbound link. */
-    HAND_OVER(8),
+    TRANSFER(8),
     /** Sent to the standby node: the handled count (XEP-0198) of a resumable inbound stream. */
     COUNT(9),
     /**

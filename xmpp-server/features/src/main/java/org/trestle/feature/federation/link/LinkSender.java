@@ -257,7 +257,7 @@ final class LinkSender {
                 writtenBefore = Math.max(0, writtenBefore - stanzas);
                 writer.acknowledged(stanzas);
                 if (handingOver && writer.unacknowledged() == 0) {
-                    finishHandover();
+                    finishTransfer();
                 }
             }
         }
@@ -461,41 +461,41 @@ final class LinkSender {
      * Stops sending, waits briefly for the peer's acknowledgements, and then asks the standby node to take the link
      * over. Returns false if no standby has a replica of the queue.
      */
-    boolean handOver() {
+    boolean transfer() {
         if (replicator.successor() == null) {
             handingOver = false;
             handedOver = false;
             return false;
         }
         if (handedOver) {
-            replicator.handOver();
+            replicator.transfer();
         } else if (!handingOver) {
             handingOver = true;
             if (writer != null) {
                 writer.stop();
             }
             if (writer == null || writer.unacknowledged() == 0) {
-                finishHandover();
+                finishTransfer();
             } else {
-                services.federation.after(FINAL_ACK_TIMEOUT, this::finishHandover);
+                services.federation.after(FINAL_ACK_TIMEOUT, this::finishTransfer);
             }
         }
         return true;
     }
 
-    private void finishHandover() {
+    private void finishTransfer() {
         if (!handedOver && !stopped) {
             handedOver = true;
             closeStream("another node takes the link over");
-            replicator.handOver();
+            replicator.transfer();
         }
     }
 
     /**
-     * Cancels a handover of the link that the standby node has not completed, so that this node sends the link's
+     * Cancels a transfer of the link that the standby node has not completed, so that this node sends the link's
      * stanzas again. Called while the node is not draining.
      */
-    void cancelHandover() {
+    void cancelTransfer() {
         if (handedOver) {
             handingOver = false;
             handedOver = false;

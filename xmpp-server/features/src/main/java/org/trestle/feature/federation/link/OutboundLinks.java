@@ -469,7 +469,7 @@ public final class OutboundLinks implements FederationGateway {
             }
         }
         size = links.size();
-        forEachSender(draining ? LinkSender::handOver : LinkSender::cancelHandover);
+        forEachSender(draining ? LinkSender::transfer : LinkSender::cancelTransfer);
         if (++ticks % SESSION_CHECK_TICKS == 0) {
             forEachSender(LinkSender::checkSessions);
         }
@@ -479,8 +479,8 @@ public final class OutboundLinks implements FederationGateway {
      * Starts to hand this node's outbound links over to its standby node. Returns false if there are no more links that
      * can be handed over.
      */
-    public boolean handOver() {
-        return links.values().stream().filter(DomainLink::handOver).count() > 0;
+    public boolean transfer() {
+        return links.values().stream().filter(DomainLink::transfer).count() > 0;
     }
 
     /** Returns the links that this node owns. */

@@ -142,10 +142,10 @@ final class QueueReplicator {
     }
 
     /** Asks the {@link #successor} to take the link over. */
-    void handOver() {
+    void transfer() {
         NodeId successor = successor();
         if (successor != null) {
-            send(successor, FederationFrameType.HAND_OVER.about(key));
+            send(successor, FederationFrameType.TRANSFER.about(key));
         }
     }
 

@@ -12,8 +12,8 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 
-/** The cluster and the helpers of {@link HandoverTest}, and of its counterpart with features. */
-abstract class HandoverFixture extends ReplicatedClusterFixture {
+/** The cluster and the helpers of {@link SessionTransferTest}, and of its counterpart with features. */
+abstract class SessionTransferFixture extends ReplicatedClusterFixture {
     static final Duration STEP = Duration.ofMillis(100);
     static final int MAX_STEPS = 300;
 
@@ -24,7 +24,7 @@ abstract class HandoverFixture extends ReplicatedClusterFixture {
     void until(BooleanSupplier condition) throws Exception {
         cluster.settle();
         for (int step = 0; !condition.getAsBoolean(); step++) {
-            assertTrue(step < MAX_STEPS, "the handover does not finish");
+            assertTrue(step < MAX_STEPS, "the transfer does not finish");
             cluster.timers.advance(STEP);
             cluster.settle();
         }
@@ -36,7 +36,7 @@ abstract class HandoverFixture extends ReplicatedClusterFixture {
     }
 
     void shutDown(int node) throws Exception {
-        CompletableFuture<Void> done = evacuation(node).handOverForShutdown().toCompletableFuture();
+        CompletableFuture<Void> done = evacuation(node).transferForShutdown().toCompletableFuture();
         until(done::isDone);
     }
 

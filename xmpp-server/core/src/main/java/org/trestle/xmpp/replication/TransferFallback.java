@@ -28,8 +28,8 @@ import org.trestle.cluster.api.NodeId;
  * <p>A failed fetch ends the session, so a timeout only causes another request. The fetch fails when each node that had the state
  * has denied that it still has it, or has been declared lost and does not answer. Thread-safe.
  */
-final class HandoverFallback {
-    private static final Logger LOG = LoggerFactory.getLogger(HandoverFallback.class);
+final class TransferFallback {
+    private static final Logger LOG = LoggerFactory.getLogger(TransferFallback.class);
     private static final String SUBJECT = "session-replica";
     private static final String RESENT_SUBJECT = "session-resent";
 
@@ -42,7 +42,7 @@ final class HandoverFallback {
     private final Timers timers;
     private final Set<Fetch> pending = ConcurrentHashMap.newKeySet();
 
-    HandoverFallback(Cluster cluster, SessionReplicator replicator, Timers timers) {
+    TransferFallback(Cluster cluster, SessionReplicator replicator, Timers timers) {
         this.cluster = cluster;
         this.replicator = replicator;
         this.store = replicator.store();
@@ -54,7 +54,7 @@ final class HandoverFallback {
                         request -> cluster.tables()
                                 .barrier()
                                 .thenCompose(
-                                        applied -> store.handOverReplica(new String(request, StandardCharsets.UTF_8))));
+                                        applied -> store.transferReplica(new String(request, StandardCharsets.UTF_8))));
         cluster.rpc()
                 .register(
                         RESENT_SUBJECT,
@@ -117,7 +117,7 @@ final class HandoverFallback {
         void askPreviousNode(Supplier<CompletionStage<SessionReplica>> request) {
             boolean wasLost = isNodeLost();
             onFailure(request.get(), failure -> {
-                boolean isDenied = HandoverStates.isDenial(failure);
+                boolean isDenied = TransferStates.isDenial(failure);
                 if (isDenied ? move.standby() == null || isNodeLost() : wasLost && cluster.hasValidLease()) {
                     giveUp(move.from(), failure);
                     return;
@@ -147,7 +147,7 @@ final class HandoverFallback {
         private void askStandby(NodeId standby) {
             boolean wasOut = !cluster.standbys().acceptsReplicas(standby);
             onFailure(request(standby), failure -> {
-                if (HandoverStates.isDenial(failure) || (wasOut && cluster.hasValidLease())) {
+                if (TransferStates.isDenial(failure) || (wasOut && cluster.hasValidLease())) {
                     giveUp(standby, failure);
                 } else {
                     retry(() -> askStandby(standby));
@@ -159,7 +159,7 @@ final class HandoverFallback {
         private CompletionStage<SessionReplica> request(NodeId node) {
             return cluster.rpc()
                     .call(node, SUBJECT, move.id().getBytes(StandardCharsets.UTF_8))
-                    .thenApply(SessionReplica::readHandover);
+                    .thenApply(SessionReplica::readTransfer);
         }
 
         /** Passes a failure or a timeout of a request to {@code handler}. An answer completes the fetch, however late it is. */

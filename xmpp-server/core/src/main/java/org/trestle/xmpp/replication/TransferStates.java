@@ -16,7 +16,7 @@ import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.sm.ResumableStream;
 
 /** Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe. */
-final class HandoverStates {
+final class TransferStates {
     /** How long the state of a session can be fetched at least. It is kept for as long as the move is unfinished. */
     private static final Duration RETENTION = Duration.ofSeconds(30);
 
@@ -30,7 +30,7 @@ final class HandoverStates {
     private final Cluster cluster;
 
     /** @param replicaBytes the limit of all replicas, a share of which may be kept after it has been fetched */
-    HandoverStates(Cluster cluster, FailoverRouting router, Timers timers, long replicaBytes) {
+    TransferStates(Cluster cluster, FailoverRouting router, Timers timers, long replicaBytes) {
         this.router = router;
         this.cluster = cluster;
         this.cache = new MigratedSessionStateCache(timers, RETENTION, replicaBytes / BUDGET_DIVISOR);
@@ -78,7 +78,7 @@ final class HandoverStates {
         ByteBuf out = Unpooled.buffer(512);
         synchronized (replica) {
             replica.committed(committed);
-            replica.writeForHandover(out);
+            replica.writeForTransfer(out);
         }
         return ByteBufUtil.getBytes(out);
     }

@@ -41,8 +41,8 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  * <p>A client may resume at a third node at the same moment. The conditional move in the directory
  * resolves that race.
  */
-public final class SessionHandover {
-    private static final Logger LOG = LoggerFactory.getLogger(SessionHandover.class);
+public final class SessionTransfer {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionTransfer.class);
 
     private static final String ADOPT = "session-adopt";
     private static final byte REFUSED = 0;
@@ -87,7 +87,7 @@ public final class SessionHandover {
     private volatile @Nullable ListenerRegistration subscription;
 
     /** @param loops chooses the event loop of each adopted session */
-    SessionHandover(
+    SessionTransfer(
             Cluster cluster,
             Sessions sessions,
             SessionMigration migration,
@@ -113,7 +113,7 @@ public final class SessionHandover {
     }
 
     /**
-     * Starts or ends the handover of this node's sessions. During the handover, this node adopts no sessions from other
+     * Starts or ends the transfer of this node's sessions. During the transfer, this node adopts no sessions from other
      * nodes. Calls must not overlap.
      */
     public void enable(boolean on) {

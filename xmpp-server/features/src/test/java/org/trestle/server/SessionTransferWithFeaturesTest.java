@@ -7,8 +7,8 @@ import static org.trestle.server.RoomClients.ROOM;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.stanza.Message;
 
-/** The cases of {@code HandoverTest} that need features. */
-final class HandoverWithFeaturesTest extends HandoverFixture {
+/** The cases of {@code SessionTransferTest} that need features. */
+final class SessionTransferWithFeaturesTest extends SessionTransferFixture {
 
     @Test
     void aClientOfADrainingNodeResumesElsewhereAndItsRoomSeesNothing() throws Exception {

@@ -23,7 +23,7 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
 /** Resumable sessions survive the drain and the shutdown of their node. */
 @Tag("slow")
 @Tag("selection")
-final class HandoverTest extends HandoverFixture {
+final class SessionTransferTest extends SessionTransferFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
@@ -163,8 +163,8 @@ final class HandoverTest extends HandoverFixture {
     void stoppingTheWholeClusterDoesNotWaitForTheTimeout() throws Exception {
         enabled(alice);
         long start = cluster.timers.nanos();
-        evacuation(1).handOverForShutdown();
-        evacuation(2).handOverForShutdown();
+        evacuation(1).transferForShutdown();
+        evacuation(2).transferForShutdown();
         shutDown(0);
         assertTrue(cluster.timers.nanos() - start < Duration.ofSeconds(2).toNanos());
     }
@@ -246,7 +246,7 @@ final class HandoverTest extends HandoverFixture {
         alice.resuming(stopping, new Peer(cluster.loop(), BareJid.of("alice@" + TestCluster.DOMAIN)), id, 0);
         until(() -> cluster.log().held(stopping.id) == 1);
 
-        CompletableFuture<Void> done = evacuation(2).handOverForShutdown().toCompletableFuture();
+        CompletableFuture<Void> done = evacuation(2).transferForShutdown().toCompletableFuture();
         assertFalse(done.isDone());
         cluster.log().release(stopping.id);
         until(done::isDone);
@@ -267,7 +267,7 @@ final class HandoverTest extends HandoverFixture {
         evacuation(1).drainNode(StreamDrainerFixture.OTHERS);
         cluster.settle();
 
-        CompletableFuture<Void> done = evacuation(2).handOverForShutdown().toCompletableFuture();
+        CompletableFuture<Void> done = evacuation(2).transferForShutdown().toCompletableFuture();
         assertFalse(done.isDone());
         cluster.log().release(stopping.id);
         until(done::isDone);
