@@ -188,9 +188,20 @@ public final class SharedLog {
         }
     }
 
+    /** Lets a node that lags, or is isolated, apply the entries up to an earlier {@link #size}. */
+    public void applyUpTo(NodeId node, int size) {
+        synchronized (lock) {
+            catchUp(node, size);
+        }
+    }
+
     private byte[] catchUp(NodeId node) {
+        return catchUp(node, entries.size());
+    }
+
+    private byte[] catchUp(NodeId node, int size) {
         byte[] reply = new byte[0];
-        for (int next = applied.get(node); next < entries.size(); next++) {
+        for (int next = applied.get(node); next < size; next++) {
             reply = states.get(node).apply(next + 1, entries.get(next));
             applied.put(node, next + 1);
         }

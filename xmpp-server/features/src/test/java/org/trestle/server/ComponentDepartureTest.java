@@ -95,6 +95,31 @@ final class ComponentDepartureTest extends PictureFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void aNodeBehindTheLogDoesNotLoseTheLogoutOfANewSession(boolean isBack) throws Exception {
+        subscribe(bridge, bob);
+        status(bob, "here");
+        pass(3); // A new connection gets the recent departures again, which would hide a loss.
+        cluster.log().cut(cluster.node(2).self(), true);
+        Peer successor = cluster.node(0).client("bob", "b");
+        status(successor, "again");
+        int beforeLogout = cluster.log().size();
+        send(successor, LOGOUT);
+        if (isBack) {
+            status(successor, "back");
+        }
+        // The loop gets the predecessor's departure while the directory lists the new session as available.
+        CompletableFuture<Void> applied = new CompletableFuture<>();
+        TestEventLoops.block(bridge.loop, applied);
+        cluster.log().applyUpTo(cluster.node(2).self(), beforeLogout);
+        applied.complete(null);
+        cluster.settle();
+        cluster.log().cut(cluster.node(2).self(), false);
+        pass(3);
+        assertEquals(isBack ? Set.of(bob.jid) : Set.of(), available(bridge).keySet());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void aRestartedNodeRepeatsUnavailablePresenceUnlessItsSenderIsBack(boolean isBack) throws Exception {
         Presence leave = Presence.of(Presence.Type.UNAVAILABLE, alice.jid, CALL);
         Frame.RoutedStanza saved = new Frame.RoutedStanza(

@@ -91,14 +91,19 @@ final class ComponentDepartureAnnouncer {
                         && subscriptions.isSubscriber(BareJid.of(session.account()), to));
     }
 
-    /** Remembers to whom a session is about to send unavailable presence, in case that is lost. */
+    /** Remembers to whom a session is about to send unavailable presence, in case that is lost or was withheld. */
     void updated(Binding before, Binding after) {
         boolean hasWithdrawn =
                 SessionAvailabilityCodec.isAvailable(before) && !SessionAvailabilityCodec.isAvailable(after);
         for (Jid to : hasWithdrawn ? recipientsOf(before) : SessionAvailabilityCodec.components(before)) {
             if (!isAvailableTo(after, to)) {
-                Jid from = BareJid.of(after.account()).withResource(after.resource());
-                recent.add(new PresenceSenderIdentity(from, after.session()), to, directory.appliedIndex(), false);
+                PresenceSenderIdentity from = new PresenceSenderIdentity(
+                        BareJid.of(after.account()).withResource(after.resource()), after.session());
+                if (recent.isWithheld(from, to)) {
+                    announce(from, to, true);
+                } else {
+                    recent.add(from, to, directory.appliedIndex(), false);
+                }
             }
         }
     }

@@ -45,6 +45,10 @@ final class ComponentDepartures {
         /** The connection on this node whose last presence from the sender is unavailable. */
         String deliveredOn = "";
 
+        /** The session whose latest presence is unavailable, and was withheld because this node did not know that session. */
+        @Nullable
+        String withheldOf;
+
         int seconds;
     }
 
@@ -106,6 +110,20 @@ final class ComponentDepartures {
         }
     }
 
+    /** Records that a session's unavailable presence was taken for that of a predecessor. This node may only be behind the log. */
+    void onWithheld(PresenceSenderIdentity from, Jid to) {
+        synchronized (recent) {
+            renew(from.jid(), to).withheldOf = from.session();
+        }
+    }
+
+    boolean isWithheld(PresenceSenderIdentity from, Jid to) {
+        synchronized (recent) {
+            Departure departure = find(from.jid(), to);
+            return departure != null && from.session().equals(departure.withheldOf);
+        }
+    }
+
     /** Returns whether a session's own unavailable presence is still ahead of its departure, and can replace it. */
     boolean isUndelivered(PresenceSenderIdentity from, Jid to) {
         synchronized (recent) {
@@ -122,6 +140,7 @@ final class ComponentDepartures {
                 return true;
             }
             departure.isDelivered = true;
+            departure.withheldOf = null;
             return !departure.deliveredOn.equals(connection);
         }
     }
@@ -154,6 +173,7 @@ final class ComponentDepartures {
             Departure departure = find(from.jid(), to);
             if (departure != null) {
                 departure.deliveredOn = "";
+                departure.withheldOf = null;
             }
             return departure != null && departure.session.equals(from.session());
         }

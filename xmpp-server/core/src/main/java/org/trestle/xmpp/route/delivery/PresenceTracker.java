@@ -173,6 +173,9 @@ public final class PresenceTracker {
             if (wasTracked) {
                 refresher.onPredecessorEnded(from, watcher.to());
             }
+            if (watcher.isComponent()) {
+                departures.onWithheld(sender, to);
+            }
             return false;
         }
         if (hasEnded && !wasTracked && isAnnouncedByServer(presence, sender, watcher, envelope)) {
