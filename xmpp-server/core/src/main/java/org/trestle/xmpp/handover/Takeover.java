@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,9 +37,6 @@ final class Takeover {
     /** This limits the joins that are fetched and sent at once. */
     private static final int MAX_NEW_CALLS_PER_ROUND = 100;
 
-    /** A replay continues this soon after its record has changed, so that its steps do not each wait for a round. */
-    private static final Duration STEP_DELAY = Duration.ofMillis(20);
-
     /** @param isHeld whether the presence from an instance of a call is still valid */
     record Services(
             Cluster cluster,
@@ -61,16 +57,8 @@ final class Takeover {
     /** The calls that the next round must look at. */
     private final Set<Jid> unfinished = ConcurrentHashMap.newKeySet();
 
-    /** The calls whose replays may be able to take their next step. */
-    private final Set<Jid> changed = ConcurrentHashMap.newKeySet();
-
-    private final AtomicBoolean isStepScheduled = new AtomicBoolean();
-
-    /** Keeps the rounds and the steps between them apart. */
-    private final Object lock = new Object();
-
     /** The connection on this node to which the replays belong. */
-    private volatile @Nullable ComponentConnectionEntry replayedOver;
+    private @Nullable ComponentConnectionEntry replayedOver;
 
     private boolean hasReported;
     private int fewestWaiting = Integer.MAX_VALUE;
@@ -133,25 +121,6 @@ final class Takeover {
     void onChanged(Jid call) {
         if (!isOver && covers(call)) {
             unfinished.add(call);
-            if (replayedOver != null && changed.add(call) && isStepScheduled.compareAndSet(false, true)) {
-                services.timers().after(STEP_DELAY, this::advanceChanged);
-            }
-        }
-    }
-
-    private void advanceChanged() {
-        isStepScheduled.set(false);
-        synchronized (lock) {
-            boolean isConnected = !isOver
-                    && replayedOver != null
-                    && replayedOver.equals(services.instances().connection(domain, successor));
-            for (Jid call : List.copyOf(changed)) {
-                changed.remove(call);
-                CallReplay replay = replays.get(call);
-                if (isConnected && replay != null) {
-                    replay.advance(); // The call stays unfinished, so the next round sees the result.
-                }
-            }
         }
     }
 
@@ -167,9 +136,7 @@ final class Takeover {
     private void runRound() {
         if (!isOver) {
             try {
-                synchronized (lock) {
-                    isOver = !advance();
-                }
+                isOver = !advance();
                 services.routing().advanceQueues();
             } finally {
                 services.timers().after(Handover.ROUND_INTERVAL, this::runRound);
