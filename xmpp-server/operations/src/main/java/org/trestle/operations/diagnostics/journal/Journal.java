@@ -26,6 +26,7 @@ import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.StringRowJsonCodec;
+import org.trestle.xmpp.lease.ConnectorLeases;
 
 /**
  * Keeps this node's journal of cluster events in a file, and merges the journals of the other nodes on request.
@@ -81,7 +82,8 @@ public final class Journal implements AutoCloseable {
         this.timers = timers;
         this.files = files;
         this.query = new ClusterQuery(cluster);
-        this.recorder = new JournalRecorder(cluster, names, timers, this::append);
+        ConnectorLeases leases = new ConnectorLeases(cluster, timers);
+        this.recorder = new JournalRecorder(cluster, jid -> !leases.poolOf(jid).isEmpty(), names, timers, this::append);
         query.register(SUBJECT, store::rows);
         read();
         subscriptions.add(cluster.observe(recorder));

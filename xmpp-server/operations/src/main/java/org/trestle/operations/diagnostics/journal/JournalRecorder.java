@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
@@ -15,7 +16,6 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ObservedLeaderChange;
-import org.trestle.xmpp.lease.ConnectorLeases;
 
 /**
  * Records the cluster events that this node observes. Events are recorded only while the node is serving clients. After
@@ -23,6 +23,7 @@ import org.trestle.xmpp.lease.ConnectorLeases;
  */
 final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.Listener {
     private final Cluster cluster;
+    private final Predicate<String> isPool;
     private final Function<NodeId, String> names;
     private final Timers timers;
     private final Consumer<JournalEntry> journal;
@@ -42,8 +43,14 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
             @Nullable Instant gone,
             boolean lost) {}
 
-    JournalRecorder(Cluster cluster, Function<NodeId, String> names, Timers timers, Consumer<JournalEntry> journal) {
+    JournalRecorder(
+            Cluster cluster,
+            Predicate<String> isPool,
+            Function<NodeId, String> names,
+            Timers timers,
+            Consumer<JournalEntry> journal) {
         this.cluster = cluster;
+        this.isPool = isPool;
         this.names = names;
         this.timers = timers;
         this.journal = journal;
@@ -120,7 +127,7 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
     }
 
     private void updateLocation(String jid, boolean lost) {
-        if (!new ConnectorLeases(cluster, timers).poolOf(jid).isEmpty()) {
+        if (isPool.test(jid)) {
             locations.remove(jid); // A pool receives on several nodes at once.
             return;
         }

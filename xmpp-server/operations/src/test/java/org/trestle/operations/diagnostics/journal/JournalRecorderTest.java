@@ -29,8 +29,9 @@ final class JournalRecorderTest {
     private final Instant start = timers.now();
     private final List<JournalEntry> noted = new ArrayList<>();
     private boolean serving = true;
-    private final JournalRecorder recorder =
-            new JournalRecorder(cluster(), node -> "xmpp" + node.value().charAt(0), timers, noted::add);
+    private boolean isPool;
+    private final JournalRecorder recorder = new JournalRecorder(
+            cluster(), jid -> isPool, node -> "xmpp" + node.value().charAt(0), timers, noted::add);
 
     private Cluster cluster() {
         ClusterSessionDirectory directory = (ClusterSessionDirectory) Proxy.newProxyInstance(
@@ -56,6 +57,15 @@ final class JournalRecorderTest {
         }
         recorder.detached(gone, cause);
         timers.advance(Duration.ofMillis(700));
+    }
+
+    @Test
+    void theConnectionsOfAPoolAreNoFailover() {
+        isPool = true;
+        connects(ONE, 5);
+        leaves(Cause.NODE_LOST, null);
+        connects(TWO, 9);
+        assertEquals(List.of(), noted);
     }
 
     @Test
