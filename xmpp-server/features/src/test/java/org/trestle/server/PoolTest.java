@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.connector.MissingStandbyAlarms;
@@ -29,6 +31,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.handover.AdmissionRequestStore;
+import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolReport;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
@@ -293,6 +296,24 @@ final class PoolTest {
         CompletableFuture<Iq> admission = admit("1", "2468");
         pass(1);
         assertTrue(admission.isCompletedExceptionally());
+    }
+
+    @ParameterizedTest
+    @EnumSource(CallPlacement.State.class)
+    void anotherInstanceCannotRemoveAParticipantInAnyStateOfTheCall(CallPlacement.State state) throws Exception {
+        startPool("a", "b");
+        Peer ann = user("ann");
+        join(ann, "call");
+        ann.inbox.clear();
+        Instance other = instances.get(1 - instances.indexOf(ownerOf("call")));
+        CallPlacement running = pools.placements().find(call("call"));
+        TestCluster.await(pools.placements().replace(call("call"), running, running.in(state, cluster.timers.now())));
+        cluster.settle();
+
+        other.peer.send(Presence.of(Presence.Type.UNAVAILABLE, Jid.of(call("call") + "/ann"), ann.jid));
+        cluster.settle();
+
+        assertEquals(List.of(), List.copyOf(ann.inbox));
     }
 
     @Test

@@ -250,6 +250,16 @@ public final class PoolRouter {
         CallPlacement placement = pools.placements().find(from);
         return placement != null
                 && !placement.session().equals(sender.sessionId())
-                && !pools.isChangingOwner(placement);
+                && !mayBeFromNextOwner(stanza, placement);
+    }
+
+    /**
+     * A new call at the address can begin before this node has applied its placement, but not with a departure. A move waits for
+     * every node. In both cases, the sender is a former owner that reacts to the loss of its participants.
+     */
+    private boolean mayBeFromNextOwner(Stanza stanza, CallPlacement placement) {
+        return pools.isChangingOwner(placement)
+                && placement.state() != State.MOVING
+                && !(stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE);
     }
 }
