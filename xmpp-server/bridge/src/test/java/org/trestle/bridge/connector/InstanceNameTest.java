@@ -1,13 +1,14 @@
 package org.trestle.bridge.connector;
 
-import java.nio.file.Files;
-import java.io.IOException;
-import org.trestle.protocol.connector.LeaseRequest;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.protocol.connector.LeaseRequest;
 
 final class InstanceNameTest {
     @TempDir

@@ -1,14 +1,15 @@
 package org.trestle.feature.calls.join;
 
-import org.junit.jupiter.api.AfterEach;
-import org.trestle.auth.callbridge.BridgeDrains;
-import org.trestle.protocol.jid.Jid;
-import java.util.List;
-import org.trestle.protocol.stanza.Presence;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import org.trestle.server.TestCluster;
+
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.feature.calls.join.CallLookupResponse.Kind;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.server.TestCluster;
 
 /** Guests of one call ID meet although several bridges could host their call. */
 final class BridgeChooserTest {
@@ -63,8 +64,11 @@ final class BridgeChooserTest {
     @Test
     void aDrainedBridgeGetsOnlyTheGuestsOfItsRunningCalls() throws Exception {
         choose("1", welcome(SECOND, "1"));
-        cluster.node(0).client("ann", "desk").send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of("2@" + SECOND + "/ann")));
-        TestCluster.await(new BridgeDrains(cluster.node(0).tables()).set("cb2", BridgeDrains.WHOLE_BRIDGE, BridgeDrains.Drain.KEEPS_CALLS));
+        cluster.node(0)
+                .client("ann", "desk")
+                .send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of("2@" + SECOND + "/ann")));
+        TestCluster.await(new BridgeDrains(cluster.node(0).tables())
+                .set("cb2", BridgeDrains.WHOLE_BRIDGE, BridgeDrains.Drain.KEEPS_CALLS));
         cluster.settle();
 
         assertEquals("WELCOME " + SECOND, choose("1", welcome(FIRST, "1"), welcome(SECOND, "1")));
@@ -78,7 +82,8 @@ final class BridgeChooserTest {
     }
 
     private String choose(String id, CallLookupResponse... responses) throws Exception {
-        CallLookupResponse chosen = TestCluster.await(chooser(0).choose(id, List.of(responses))).get(0);
+        CallLookupResponse chosen =
+                TestCluster.await(chooser(0).choose(id, List.of(responses))).get(0);
         return chosen.kind() + " " + chosen.bridge();
     }
 
