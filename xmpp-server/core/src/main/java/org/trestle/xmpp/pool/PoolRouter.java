@@ -231,7 +231,7 @@ public final class PoolRouter {
         }
         CallPlacement placement = pools.placements().find(Objects.requireNonNull(request.from()));
         boolean isFromOwnCall = placement != null && placement.session().equals(session);
-        return isFromOwnCall ? request : RequestTags.add(request, session);
+        return isFromOwnCall ? request : RequestTags.add(session, request);
     }
 
     /**

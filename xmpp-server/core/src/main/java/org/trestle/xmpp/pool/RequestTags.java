@@ -22,7 +22,7 @@ public final class RequestTags {
         return new Iq(iq.type(), iq.to(), iq.from(), id, iq.lang(), iq.content());
     }
 
-    static Iq add(Iq request, String session) {
+    static Iq add(String session, Iq request) {
         return withId(request, tagOf(session) + request.id());
     }
 
