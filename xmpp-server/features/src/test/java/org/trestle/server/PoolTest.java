@@ -51,6 +51,7 @@ final class PoolTest {
     private final Pools pools = Pools.of(cluster.node(0), cluster.node(0).callBridges, cluster.timers);
     private final List<Instance> instances = new ArrayList<>();
     private final List<Peer> users = new ArrayList<>();
+    private int links;
 
     /** A program behind a connector, which admits every guest and confirms every join. */
     private final class Instance {
@@ -317,6 +318,25 @@ final class PoolTest {
     }
 
     @Test
+    void aReturningInstanceLosesItsFormerParticipantsAlsoIfANewCallBeginsFirst() throws Exception {
+        startPool("a");
+        join(user("ann"), "call");
+        instances.get(0).stop();
+        Instance returned = new Instance("a", 1);
+        Peer ben = user("ben");
+        ben.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(call("call") + "/ben"), JOIN));
+        pass(3);
+
+        assertEquals(
+                List.of("ben AVAILABLE", "ann UNAVAILABLE"),
+                returned.received.stream()
+                        .filter(Presence.class::isInstance)
+                        .map(each -> each.from().local() + " " + ((Presence) each).type())
+                        .distinct()
+                        .toList());
+    }
+
+    @Test
     void aRequestFromAnInstancesOwnCallKeepsItsId() throws Exception {
         startPool("a", "b");
         Peer ann = user("ann");
@@ -350,8 +370,9 @@ final class PoolTest {
     private Peer connector(String name) {
         Peer peer = new Peer(cluster.loop(), Jid.of(BRIDGE));
         peer.usesConnector = true;
-        peer.connectorHandshake = new ConnectorHandshake(name, StanzaPosition.START);
-        peer.leaseRequest = new LeaseRequest(name, name, false);
+        String link = name + "-" + links++;
+        peer.connectorHandshake = new ConnectorHandshake(link, StanzaPosition.START);
+        peer.leaseRequest = new LeaseRequest(name, link, false);
         return peer;
     }
 

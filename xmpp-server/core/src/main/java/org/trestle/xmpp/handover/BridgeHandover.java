@@ -137,7 +137,10 @@ public final class BridgeHandover implements AutoCloseable {
         joins = new CallJoinStore(instances, guests);
         fetcher = new JoinFetcher(cluster, endpoints, joins, timers, this::mayRepeat);
         formerOwners = new FormerOwnerNotifier(
-                instances, records, (connection, departure) -> routing().write(connection, departure));
+                instances,
+                records,
+                endpoints,
+                (connection, departure) -> routing().write(connection, departure));
         subscriptions = List.of(
                 leases.onEnded(this::onLeaseEnded),
                 leases.onChanged(this::onLeaseChanged),

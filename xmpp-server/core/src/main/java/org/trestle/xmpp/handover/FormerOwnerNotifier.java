@@ -5,12 +5,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.Pools;
@@ -29,15 +32,20 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
     private final BridgeInstances instances;
     private final Pools pools;
     private final CallRecordStore records;
+    private final Endpoints endpoints;
     private final BiConsumer<ComponentConnectionEntry, Presence> writer;
     private final Set<String> changedSessions = ConcurrentHashMap.newKeySet();
     private final Set<Task> tasks = ConcurrentHashMap.newKeySet();
 
     FormerOwnerNotifier(
-            BridgeInstances instances, CallRecordStore records, BiConsumer<ComponentConnectionEntry, Presence> writer) {
+            BridgeInstances instances,
+            CallRecordStore records,
+            Endpoints endpoints,
+            BiConsumer<ComponentConnectionEntry, Presence> writer) {
         this.instances = instances;
         this.pools = instances.pools();
         this.records = records;
+        this.endpoints = endpoints;
         this.writer = writer;
     }
 
@@ -73,7 +81,12 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
                         .forEach(each -> tasks.add(new Task(session, each.call)));
             }
         }
-        tasks.removeIf(this::tryNotify);
+        for (Task task : List.copyOf(tasks)) {
+            tasks.remove(task);
+            if (!tryNotify(task)) {
+                tasks.add(task);
+            }
+        }
     }
 
     private @Nullable ComponentConnectionEntry connectionHere(String session) {
@@ -86,9 +99,15 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
         ComponentConnectionEntry connection = connectionHere(task.session);
         CallRecord record = connection == null ? null : records.find(task.call);
         CallPlacement placement = pools.placements().find(task.call);
-        if (connection == null
-                || record == null
-                || (placement != null && placement.session().equals(task.session))) {
+        if (connection == null || record == null) {
+            return true;
+        }
+        if (placement != null && placement.session().equals(task.session)) {
+            Endpoint bridge = endpoints.get(connection.connection());
+            // A call with a former owner gets these departures from its replay.
+            if (bridge != null && placement.formers().isEmpty()) {
+                bridge.runLater(() -> notifyOfEarlierCall(task, connection));
+            }
             return true;
         }
         String owner = instances.holder(task.call);
@@ -97,17 +116,32 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
                         || (!placement.formers().isEmpty() && !record.isCompleteAt(owner)))) {
             return false;
         }
+        sendDepartures(task, connection, record.seats().stream());
+        return true;
+    }
+
+    /** A new call has begun on the instance first. This runs on the connection's event loop, so no join can precede its departure unseen. */
+    private void notifyOfEarlierCall(Task task, ComponentConnectionEntry connection) {
+        if (records.isUpdating(task.call)) {
+            tasks.add(task);
+            return;
+        }
+        CallRecord record = records.find(task.call);
+        if (record != null) {
+            sendDepartures(task, connection, record.seats().stream().filter(seat -> seat.state == Seat.State.LEFT));
+        }
+    }
+
+    private void sendDepartures(Task task, ComponentConnectionEntry connection, Stream<Seat> seats) {
         Lease lease = pools.leases().of(task.call.domain(), task.session);
         Lease.Holder holder = lease.holder();
         if (holder != null) {
             boolean hasOwned = instances.endOf(task.call, instances.idAt(task.call, task.session)) != null;
-            record.seats().stream()
-                    .filter(seat -> seat.knownTo.contains(holder.instance().name())
+            seats.filter(seat -> seat.knownTo.contains(holder.instance().name())
                             && (hasOwned || mayHaveMissedDeparture(seat, lease, task.session)))
                     .forEach(seat ->
                             writer.accept(connection, Presence.of(Presence.Type.UNAVAILABLE, seat.user, seat.address)));
         }
-        return true;
     }
 
     private static boolean mayHaveMissedDeparture(Seat seat, Lease lease, String session) {

@@ -82,6 +82,10 @@ public final class PoolWorkload {
         @Nullable
         Stay stay;
 
+        /** The stay from which the user was last removed. */
+        @Nullable
+        Stay removed;
+
         User(SimCluster cluster, String name) {
             host = new ConnectorHost(
                     world,
@@ -237,7 +241,21 @@ public final class PoolWorkload {
         }
     }
 
+    /** A join whose receipt a lost instance had not reported is repeated after the removal. The user then leaves the new call. */
+    private void leaveRepeatedJoin(User user, Stanza stanza) {
+        Stay removed = user.removed;
+        if (removed != null
+                && stanza instanceof Presence presence
+                && presence.type() == Presence.Type.AVAILABLE
+                && stanza.from().equals(seats.get(removed))
+                && (user.stay == null || user.stay == removed || !user.stay.call.equals(removed.call))) {
+            user.removed = null;
+            user.host.send(term -> Presence.of(Presence.Type.UNAVAILABLE, user.host.address(), stanza.from()));
+        }
+    }
+
     private void received(User user, Stanza stanza) {
+        leaveRepeatedJoin(user, stanza);
         Stay stay = user.stay;
         if (stay == null
                 || stanza instanceof Iq
@@ -253,6 +271,7 @@ public final class PoolWorkload {
             stay.speakers.add(stream);
         } else if (stanza instanceof Presence && isOwn && stay.removal.isEmpty()) {
             stay.removal = stanza.children().toString();
+            user.removed = stay.removal.contains("the call was ended") ? stay : null;
             if (isOnUndisturbedInstance(stay)) {
                 world.fail("IsolationRule: " + stay + " was removed, although its instance works: " + stanza);
             }
@@ -285,6 +304,9 @@ public final class PoolWorkload {
     }
 
     void onJoin(PoolInstanceModel instance, Jid call, Jid user) {
+        if (instance.isDisturbed()) {
+            return; // A host that was frozen reads the joins in its sockets, and its answers are fenced.
+        }
         for (Stay stay : present()) {
             if (stay.call.equals(call)
                     && instances.stream()
