@@ -18,6 +18,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.placement.CallPlacement;
 
 /**
  * Keeps the {@link CallRecord}s current. It reads the stanzas of each direction on the node whose connection carries them, so it sees
@@ -147,8 +148,18 @@ public final class CallRecorder {
     private boolean confirmsEarlierDeparture(Presence presence, Jid from, Jid user, String at) {
         Seat seat = presence.type() == Presence.Type.UNAVAILABLE ? records.findSeat(from.bare(), user) : null;
         return seat != null
-                && seat.mustLeaveFirst(at)
+                && (seat.mustLeaveFirst(at) || (seat.isAwaitedBy(at) && hasReturnedToFormerOwner(from.bare())))
                 && (seat.address.equals(from) || Muc.Status.of(presence).isSelfPresence());
+    }
+
+    /** Such an instance of a pool may still be answering the departures from the {@link FormerOwnerNotifier}. */
+    private boolean hasReturnedToFormerOwner(Jid call) {
+        CallPlacement placement = instances.pools().placements().find(call);
+        return placement != null
+                && placement.formers().stream()
+                        .anyMatch(each -> each.instance()
+                                .name()
+                                .equals(placement.instance().name()));
     }
 
     private @Nullable CompletableFuture<?> onPresence(Presence presence, Jid from, Jid user, String at) {
