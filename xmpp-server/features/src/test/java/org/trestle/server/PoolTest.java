@@ -337,6 +337,33 @@ final class PoolTest {
     }
 
     @Test
+    void aCallReturnsToAFormerOwnerThatAnswersItsDeparturesLate() throws Exception {
+        TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", true));
+        startPool("a", "b");
+        Peer ann = user("ann");
+        join(ann, "call");
+        Instance first = ownerOf("call");
+        first.stop();
+        pass(2);
+        Instance slow = new Instance(first.name, 1);
+        slow.answers = false;
+        pass(2);
+        ownerOf("call").stop();
+        pass(1);
+        ann.inbox.clear();
+
+        Jid seat = Jid.of(call("call") + "/ann");
+        slow.peer.send(Presence.of(Presence.Type.UNAVAILABLE, seat, ann.jid));
+        slow.peer.send(Presence.of(Presence.Type.AVAILABLE, seat, ann.jid));
+        pass(2);
+
+        assertEquals(List.of("call/ann"), slow.joins());
+        assertEquals(
+                List.of(Presence.Type.AVAILABLE),
+                ann.inbox.stream().map(each -> ((Presence) each).type()).toList());
+    }
+
+    @Test
     void aRequestFromAnInstancesOwnCallKeepsItsId() throws Exception {
         startPool("a", "b");
         Peer ann = user("ann");
