@@ -241,7 +241,10 @@ public final class PoolWorkload {
         }
     }
 
-    /** A join whose receipt a lost instance had not reported is repeated after the removal. The user then leaves the new call. */
+    /**
+     * A user leaves again if a join is confirmed after the cluster has removed the user. A lost instance may not have reported that join's
+     * receipt, or the clock of the user's node may have ended the handover first.
+     */
     private void leaveRepeatedJoin(User user, Stanza stanza) {
         Stay removed = user.removed;
         if (removed != null
@@ -271,7 +274,7 @@ public final class PoolWorkload {
             stay.speakers.add(stream);
         } else if (stanza instanceof Presence && isOwn && stay.removal.isEmpty()) {
             stay.removal = stanza.children().toString();
-            user.removed = stay.removal.contains("the call was ended") ? stay : null;
+            user.removed = stay.removal.contains("code='333'") ? stay : null;
             if (isOnUndisturbedInstance(stay)) {
                 world.fail("IsolationRule: " + stay + " was removed, although its instance works: " + stanza);
             }
