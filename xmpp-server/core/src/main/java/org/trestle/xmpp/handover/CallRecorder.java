@@ -148,11 +148,13 @@ public final class CallRecorder {
     private boolean confirmsEarlierDeparture(Presence presence, Jid from, Jid user, String at) {
         Seat seat = presence.type() == Presence.Type.UNAVAILABLE ? records.findSeat(from.bare(), user) : null;
         return seat != null
-                && (seat.mustLeaveFirst(at) || (seat.isAwaitedBy(at) && hasReturnedToFormerOwner(from.bare())))
+                && (seat.mustLeaveFirst(at)
+                        || ((seat.isAwaitedBy(at) || seat.state == Seat.State.JOINING)
+                                && hasReturnedToFormerOwner(from.bare())))
                 && (seat.address.equals(from) || Muc.Status.of(presence).isSelfPresence());
     }
 
-    /** Such an instance of a pool may still be answering the departures from the {@link FormerOwnerNotifier}. */
+    /** Such an instance of a pool may still be answering the departures that have preceded the joins. */
     private boolean hasReturnedToFormerOwner(Jid call) {
         CallPlacement placement = instances.pools().placements().find(call);
         return placement != null
