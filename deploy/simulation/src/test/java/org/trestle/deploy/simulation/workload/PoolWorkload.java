@@ -181,6 +181,16 @@ public final class PoolWorkload {
 
     private void join(User user, Jid call) {
         user.host.send(term -> {
+            if (user.stay != null) {
+                // Another join of this moment has come first. A ping takes this one's place.
+                Element ping = Element.of("ping", "urn:xmpp:ping").build();
+                return Iq.of(
+                        Iq.Type.GET,
+                        user.host.address(),
+                        Jid.of(user.host.address().domain()),
+                        "idle",
+                        ping);
+            }
             stays++;
             user.stay = new Stay(user, call);
             seats.put(user.stay, user.seatIn(call));
