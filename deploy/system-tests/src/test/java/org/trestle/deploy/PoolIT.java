@@ -56,7 +56,9 @@ final class PoolIT {
     private static final int ACCOUNTS = 100;
 
     private static final double MAX_RELATIVE_LOAD = 1.2;
-    private static final Duration MAX_INSTANCE_PAUSE = Duration.ofSeconds(10);
+
+    /** All machines share the cores of one host, where the handover competes with the resumptions of a third of the users. */
+    private static final Duration MAX_INSTANCE_PAUSE = Duration.ofSeconds(20);
 
     /** A connector leaves a silent node after 3 s, and a call that had waited for the lost instance would exceed this time. */
     private static final Duration MAX_NODE_PAUSE = Duration.ofSeconds(6);
