@@ -73,6 +73,9 @@ abstract class TestNodeBus implements NodeBus {
     /** Completes when this node gets the second acknowledgements from the nodes that it names. */
     volatile CompletableFuture<Void> secondAcks = CompletableFuture.completedFuture(null);
 
+    /** Completes when the last frames of a lost node may count as having arrived. */
+    volatile CompletableFuture<Void> lastFrames = CompletableFuture.completedFuture(null);
+
     volatile boolean cutOff;
 
     volatile boolean congested;
@@ -365,7 +368,8 @@ abstract class TestNodeBus implements NodeBus {
 
     @Override
     public void whenDrained(NodeId node, Runnable task) {
-        arriving(() -> lanes.get(0).execute(() -> lanes.get(1).execute(task)));
+        lastFrames.thenRun(() ->
+                arriving(() -> lanes.get(0).execute(() -> lanes.get(1).execute(task))));
     }
 
     @Override

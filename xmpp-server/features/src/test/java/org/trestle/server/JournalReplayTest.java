@@ -19,6 +19,7 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.route.bus.FrameType;
@@ -264,6 +265,39 @@ final class JournalReplayTest extends ArchiveFixture {
         assertTrue(resumption.isDone());
         assertEquals(1, ((ResumeResult.Resumed) await(resumption)).handled());
         resumed(bob, 2, bobs, 0, 0).expectMessage("waiting");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecipientWithoutAReplicaIsNotAdoptedAndGetsItsMessageAtItsNextLogin(boolean isDrained) throws Exception {
+        String id = resumable();
+        pass(11_000); // Bob's standby no longer expects a snapshot.
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "archived");
+        cluster.settle();
+        CompletableFuture<Void> lastFrames = new CompletableFuture<>();
+        cluster.node(2).lastFrames = lastFrames;
+        cluster.declareLost(cluster.node(1));
+        direct(alice, bob.jid, "waiting");
+        cluster.settle();
+
+        if (isDrained) {
+            cluster.node(2).drain(StreamDrainerFixture.OTHERS);
+        } else {
+            alice.resuming(home(), new Peer(alice.loop, alice.jid), id, 0);
+        }
+        pass(1_200);
+        lastFrames.complete(null);
+        pass(1_200);
+
+        Peer next = home().client("bob", "next");
+        next.send(Presence.of(Presence.Type.AVAILABLE, null, null));
+        cluster.settle();
+        assertEquals(
+                1,
+                next.inbox.stream()
+                        .filter(each -> each.content().xml().contains(">archived<"))
+                        .count());
     }
 
     @Test

@@ -82,14 +82,19 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         this.timers = sessions.context().timers();
         this.replicator = replicator;
         this.store = replicator.store();
-        this.migration = new SessionMigration(sessions, cluster, endpoints, replicator);
+        // A node that is closing no longer ends the sessions without a state.
+        this.migration =
+                new SessionMigration(sessions, cluster, endpoints, replicator, id -> hasState(id) || !acceptsSessions);
         this.adoptions = new AdoptionScheduler(timers);
         this.fencedError = fencedError;
-        replicator.setAdopter(session -> {
-            if (acceptsSessions && sessions.accepting() && cluster.bus().loop() instanceof EventLoop loop) {
+        replicator.setAdopter(session -> migration.isAdoptable(session).thenAccept(isAdoptable -> {
+            if (isAdoptable
+                    && acceptsSessions
+                    && sessions.accepting()
+                    && cluster.bus().loop() instanceof EventLoop loop) {
                 migration.adopt(session, loop);
             }
-        });
+        }));
         // This process has not seen the recent moves of the sessions that exist already.
         this.sendersMovedUntilNanos =
                 timers.nanos() + (cluster.directory().size() > 0 ? SENDER_MOVE_WINDOW.toNanos() : 0);

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.replication;
 
 import io.netty.channel.EventLoop;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -9,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +43,8 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  */
 final class SessionMigration implements RemoteResumption {
     private static final Logger LOG = LoggerFactory.getLogger(SessionMigration.class);
+
+    private static final String ADOPTABLE_SUBJECT = "session-adoptable";
 
     /** How long a resuming client waits for its previous node to answer or be declared lost. */
     private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(8);
@@ -76,13 +80,24 @@ final class SessionMigration implements RemoteResumption {
     /** The number of each session's moves to this node that have timed out, and may still take effect. */
     private final Map<String, Integer> timedOutMoves = new ConcurrentHashMap<>();
 
-    SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints, SessionReplicator replicator) {
+    /** @param isAdoptable whether other nodes may adopt a session that waits on this one */
+    SessionMigration(
+            Sessions sessions,
+            Cluster cluster,
+            Endpoints endpoints,
+            SessionReplicator replicator,
+            Predicate<String> isAdoptable) {
         this.sessions = sessions;
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.replicator = replicator;
         this.timers = sessions.context().timers();
         this.fallback = new TransferFallback(cluster, replicator, timers);
+        cluster.rpc()
+                .register(
+                        ADOPTABLE_SUBJECT,
+                        session -> CompletableFuture.completedFuture(
+                                new byte[isAdoptable.test(new String(session, StandardCharsets.UTF_8)) ? 1 : 0]));
     }
 
     void nodeLost() {
@@ -174,6 +189,21 @@ final class SessionMigration implements RemoteResumption {
         return now != null
                 && now.session().equals(knownBinding.session())
                 && (now.waiting() || !now.node().equals(cluster.self()));
+    }
+
+    /**
+     * Asks the node of a waiting session whether it has that session's state. The senders forget their archived messages at a move, so a
+     * session without a state must end where it waits. The result is true without an answer, which the previous release never gives.
+     */
+    CompletionStage<Boolean> isAdoptable(Binding session) {
+        return session.waiting()
+                ? cluster.rpc()
+                        .call(
+                                session.node(),
+                                ADOPTABLE_SUBJECT,
+                                session.session().getBytes(StandardCharsets.UTF_8))
+                        .handle((answer, failure) -> failure != null || answer.length > 0)
+                : CompletableFuture.completedFuture(true);
     }
 
     /**

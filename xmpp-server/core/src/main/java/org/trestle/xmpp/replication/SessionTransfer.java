@@ -49,7 +49,7 @@ public final class SessionTransfer {
     private static final byte ADOPTED = 1;
 
     /**
-     * The reply of a peer that accepts sessions, but did not adopt this one because it has ended or moved in the
+     * The reply of a peer that accepts sessions, but did not adopt this one because it has no state, or has ended or moved in the
      * meantime.
      */
     private static final byte SKIPPED = 2;
@@ -100,7 +100,13 @@ public final class SessionTransfer {
         this.context = sessions.context();
         this.draining = new DrainingNodes(cluster.tables());
         this.loops = loops;
-        cluster.rpc().register(ADOPT, request -> adopt(read(request)).thenApply(answer -> new byte[] {answer}));
+        cluster.rpc().register(ADOPT, request -> {
+            Binding from = read(request);
+            return migration
+                    .isAdoptable(from)
+                    .thenCompose(isAdoptable -> isAdoptable ? adopt(from) : CompletableFuture.completedFuture(SKIPPED))
+                    .thenApply(answer -> new byte[] {answer});
+        });
     }
 
     private CompletionStage<Byte> adopt(Binding from) {
