@@ -206,7 +206,7 @@ final class RoutingAndSessionWiring {
         pools = new Pools(cluster, leases, names::isPool, timers);
         handover = new BridgeHandover(pools, endpoints, names::hasHandover, timers, dependencies.registry());
         placer = new CallPlacer(pools, dependencies.registry());
-        PoolRouter poolRouter = new PoolRouter(pools, placer, handover, priorities);
+        PoolRouter poolRouter = new PoolRouter(pools, placer, handover, priorities, endpoints);
         features.iqResponses(
                 GuestReadmitter.ID_PREFIX,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.connector.MissingStandbyAlarms;
@@ -26,6 +27,7 @@ import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -34,6 +36,7 @@ import org.trestle.xmpp.handover.AdmissionRequestStore;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolReport;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
@@ -86,6 +89,8 @@ final class PoolTest {
                                     ? request.result(call)
                                     : StanzaError.of(StanzaError.Condition.NOT_AUTHORIZED)
                                             .error(request));
+                } else if (stanza instanceof Iq request && request.child("ping", "urn:xmpp:ping") != null) {
+                    peer.send(request.result());
                 } else if (stanza instanceof Presence presence) {
                     peer.send(Presence.of(presence.type(), presence.to(), presence.from()));
                 }
@@ -96,6 +101,13 @@ final class PoolTest {
             return received.stream()
                     .filter(each -> each instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE)
                     .map(each -> each.to().local() + "/" + each.from().local())
+                    .toList();
+        }
+
+        List<String> messages() {
+            return received.stream()
+                    .filter(Message.class::isInstance)
+                    .map(each -> each.children().get(0).text())
                     .toList();
         }
 
@@ -285,6 +297,39 @@ final class PoolTest {
         pass(4);
         assertEquals(List.of("call/ann"), owner.joins());
         assertEquals(List.of("call/ben"), ownerOf("call").joins());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aSenderThatResumesWhileItsCallMovesRepeatsAndLosesNothing(int node) throws Exception {
+        TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", true));
+        startPool("a", "b");
+        Peer ann = user("ann");
+        String id = ann.enable(true, 0);
+        join(ann, "call");
+        Instance former = ownerOf("call");
+        ann.message(Message.Type.GROUPCHAT, call("call").toString(), "before");
+        TestCluster.await(pools.drains().set("cb1", former.name, BridgeDrains.Drain.MOVES_CALLS));
+        cluster.timers.advance(Duration.ofSeconds(1));
+        cluster.settle();
+        assertEquals(
+                CallPlacement.State.MOVING,
+                pools.placements().find(call("call")).state());
+        ann.message(Message.Type.GROUPCHAT, call("call").toString(), "during");
+        cluster.settle();
+
+        Peer resumed = new Peer(cluster.loop(), ann.jid);
+        CompletableFuture<ResumeResult> resumption = ann.resuming(cluster.node(node), resumed, id, 0);
+        for (int step = 0; step < 5; step++) {
+            cluster.settle();
+            cluster.timers.advance(Duration.ofMillis(100));
+        }
+        assertInstanceOf(ResumeResult.Resumed.class, TestCluster.await(resumption));
+        users.set(0, resumed);
+        pass(3);
+
+        assertEquals(List.of("before"), former.messages());
+        assertEquals(List.of("during"), ownerOf("call").messages());
     }
 
     @Test

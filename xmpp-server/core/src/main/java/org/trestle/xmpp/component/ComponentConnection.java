@@ -264,6 +264,11 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     }
 
     @Override
+    public boolean hasArrived(String sender, int number) {
+        return duplicateFilter.contains(sender, number);
+    }
+
+    @Override
     protected boolean write(Stanza routed, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
         Stanza stanza = connector == null ? routed : RequestTags.remove(routed, sessionId);
         if (connector != null) {

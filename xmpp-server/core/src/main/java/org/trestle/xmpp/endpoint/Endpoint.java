@@ -461,6 +461,11 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         return Arrival.IN_ORDER;
     }
 
+    /** Returns whether a sender's sequence number is known to have arrived. Runs on the endpoint's event loop. */
+    public boolean hasArrived(String sender, int sequenceNumber) {
+        return false;
+    }
+
     @Override
     public final void pending(Stanza request, CompletionStage<?> done) {
         pending.add(request, done);

@@ -20,6 +20,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.handover.Muc;
@@ -49,8 +50,15 @@ public final class PoolRouter {
     private final CallPlacer placer;
     private final BridgeHandover handover;
     private final JidPriorityClassifier priorities;
+    private final FormerOwnerFilter formerOwners;
 
-    public PoolRouter(Pools pools, CallPlacer placer, BridgeHandover handover, JidPriorityClassifier priorities) {
+    public PoolRouter(
+            Pools pools,
+            CallPlacer placer,
+            BridgeHandover handover,
+            JidPriorityClassifier priorities,
+            Endpoints endpoints) {
+        this.formerOwners = new FormerOwnerFilter(pools, endpoints);
         this.pools = pools;
         this.placer = placer;
         this.handover = handover;
@@ -155,6 +163,11 @@ public final class PoolRouter {
         }
         String session = sessionWithAffinity(subjectOf(envelope.stanza().from(), to), to.domain());
         return session == null ? new PoolDecision.NoInstance() : new PoolDecision.Send(session);
+    }
+
+    /** See {@link FormerOwnerFilter#isDuplicate}. */
+    public CompletableFuture<Boolean> hasReachedFormerOwner(Envelope envelope) {
+        return formerOwners.isDuplicate(envelope);
     }
 
     private boolean isForEndedSession(Envelope answer) {

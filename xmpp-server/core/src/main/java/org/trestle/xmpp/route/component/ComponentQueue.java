@@ -70,6 +70,10 @@ final class ComponentQueue {
         @Nullable
         CompletableFuture<?> awaited;
 
+        /** Whether the former owner of the stanza's call has received it, while that is being asked. */
+        @Nullable
+        CompletableFuture<Boolean> isDuplicate;
+
         Entry(Envelope envelope, Envelope numbered, RoutingCharge charge) {
             this.numbered = numbered;
             this.envelope = envelope;
@@ -215,7 +219,7 @@ final class ComponentQueue {
         }
         PoolDecision decision = services.pools.decide(next.envelope);
         if (decision instanceof PoolDecision.Send send) {
-            return sendNext(next, services.connections.of(domain, send.session()));
+            return sendUnlessDuplicate(next, send.session());
         }
         if (decision instanceof PoolDecision.Wait wait) {
             CompletionStage<?> progress = wait.progress();
@@ -226,6 +230,22 @@ final class ComponentQueue {
             return false;
         }
         return decision instanceof PoolDecision.Refuse refuse ? refuseNext(refuse.error()) : sendNext(next, List.of());
+    }
+
+    private boolean sendUnlessDuplicate(Entry next, String session) {
+        CompletableFuture<Boolean> isDuplicate = next.isDuplicate;
+        if (isDuplicate == null) {
+            isDuplicate = services.pools.hasReachedFormerOwner(next.envelope);
+            if (!isDuplicate.isDone()) {
+                next.isDuplicate = isDuplicate;
+                isDuplicate.thenRun(() -> ComponentRouter.execute(loop, this::advance));
+            }
+        }
+        if (!isDuplicate.isDone()) {
+            return false;
+        }
+        next.isDuplicate = null; // The call may move again before the stanza is sent.
+        return isDuplicate.join() ? refuseNext(null) : sendNext(next, services.connections.of(domain, session));
     }
 
     /** Returns the oldest unsent stanza, or discards it if the error is null. The result is always true. */
