@@ -53,7 +53,9 @@ final class OwedStanzasTest extends SmallMemoryCluster {
                 .expectError(Condition.RECIPIENT_UNAVAILABLE, BRIDGE.toString());
         account(holder, "bob").chat(BRIDGE, "x".repeat(600_000)).expectNothing();
 
-        Peer next = reconnectBridge();
+        // Another node would charge the stanzas again while they pass, and Alice's share is nearly used up.
+        Peer next = track(cluster.node(holder).component("cb1"));
+        cluster.settle();
         assertEquals(81, next.drained());
     }
 
