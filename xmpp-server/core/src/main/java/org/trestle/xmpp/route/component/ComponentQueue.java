@@ -245,7 +245,7 @@ final class ComponentQueue {
             return false;
         }
         next.isDuplicate = null; // The call may move again before the stanza is sent.
-        return isDuplicate.join() ? refuseNext(null) : sendNext(next, services.connections.of(domain, session));
+        return isDuplicate.getNow(false) ? refuseNext(null) : sendNext(next, services.connections.of(domain, session));
     }
 
     /** Returns the oldest unsent stanza, or discards it if the error is null. The result is always true. */
