@@ -72,6 +72,7 @@ final class HostileClientsIT {
     private final ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_VISITORS);
     private final List<HostileVisitor.LinkGuest> linkGuests = new ArrayList<>();
     private ProcessCluster cluster;
+    private BridgeProcess bridge;
     private int serverPort;
     private String focusPassword;
 
@@ -160,11 +161,18 @@ final class HostileClientsIT {
         HostileVisitor.GUESTS.forEach(this::deleteUser);
         cluster.node(1).tryCommand("xmpp", "room", "destroy", RemoteAbuses.ROOM, "--force");
         cluster.node(1).command("space", "set", LINK_CALL_ID, "--new-link");
-        awaitBaseline(budgetsBefore, heapsBefore);
+        // The bridge's connection remembers its senders' sequence numbers, so the sessions' memory is compared after a
+        // restart.
+        Map<String, Double> otherBudgets = new TreeMap<>(budgetsBefore);
+        otherBudgets.replaceAll((name, used) -> name.contains("\"session-memory\"") ? Double.POSITIVE_INFINITY : used);
+        awaitBaseline(otherBudgets, heapsBefore);
         // The first measurement has run on cold nodes, and would make every slowdown look smaller.
         measureUndisturbed(bystanders, features, 100_000)
                 .forEach((operation, micros) -> usual.merge(operation, micros, Math::min));
         printSlowdowns(usual, delaysByAbuse);
+        bridge.kill();
+        bridge.start();
+        awaitBaseline(budgetsBefore, heapsBefore);
         for (int i = 0; i < cluster.nodes().size(); i++) {
             NodeProcess node = cluster.nodes().get(i);
             List<String> lines = node.logged("");
@@ -240,7 +248,7 @@ final class HostileClientsIT {
     /** Adds a call bridge, a gateway, Jitsi Meet, spaces for the visitors, a hostile server, and a server that accepts connections but never answers. */
     private BystanderFeatures addFeatures() throws Exception {
         NodeProcess first = cluster.node(1);
-        BridgeProcess bridge = closing.add(new BridgeProcess(first, "calls", "trestle.bridge.media = mesh", List.of()));
+        bridge = closing.add(new BridgeProcess(first, "calls", "trestle.bridge.media = mesh", List.of()));
         bridge.start();
         first.command("space", "add", "Visitors", "--call-id", FeatureAbuses.CALL_ID);
         first.command("space", "add", "Link", "--call-id", LINK_CALL_ID);
