@@ -192,7 +192,7 @@ final class FederationFailoverTest {
     /** Node 0 has the stanza in the link's queue, and node 1 has forwarded it. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aReturningNodeDoesNotSendAStanzaThatItsClientHasGivenUp(int node) throws Exception {
+    void aReturningNodeDoesNotRepeatAReplayedStanza(int node) throws Exception {
         TestCluster.Node returning = a.cluster.node(node);
         try (Wire alice = a.client(node, "alice");
                 Wire bob = b.client(2, "bob");
@@ -215,8 +215,9 @@ final class FederationFailoverTest {
             a.lose(node);
             moved.send("<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + id + "'/>");
             String answer = moved.until("<[^>]+>").group();
-            assertTrue(answer.matches("<resumed.* h=.0.*"), answer);
+            assertTrue(answer.matches("<resumed.* h=.1.*"), answer);
             moved.send(chat("bob@b.test/r", "later"));
+            assertEquals("abandoned", bob.until("<body>(\\w+)<").group(1));
             assertEquals("later", bob.until("<body>(\\w+)<").group(1));
 
             returning.dropsFrames = frame -> false;
@@ -238,7 +239,7 @@ final class FederationFailoverTest {
     }
 
     @Test
-    void aStanzaForALostOwnerIsNotSentAfterItsClientHasMovedOn() throws Exception {
+    void aStanzaForALostOwnerIsNotRepeatedAfterItsReplay() throws Exception {
         TestCluster.Node forwarding = a.cluster.node(1);
         try (Wire alice = a.client(1, "alice");
                 Wire carol = a.client(1, "carol");
@@ -258,7 +259,8 @@ final class FederationFailoverTest {
             alice.send(chat("bob@b.test/r", "abandoned"));
             await(forwarded);
             moved.send("<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + id + "'/>")
-                    .until("<resumed[^>]* h=.0");
+                    .until("<resumed[^>]* h=.1");
+            assertEquals("abandoned", bob.until("<body>(\\w+)<").group(1));
 
             a.crash(0);
             forwarding.dropsFrames = frame -> false;
