@@ -197,6 +197,7 @@ final class PackageIT {
                 mkdir -m 700 /var/lib/trestle/lost+found"""),
         VOLUMES_FOR_STORE_AND_UPLOADS("/var/lib/trestle", false, """
                 cd /var/lib/trestle
+                install -d -o trestle -m 700 store
                 mv store /tmp/store
                 for part in store uploads; do mount --mkdir -t tmpfs -o uid=$(id -u trestle),mode=700 volume $part; done
                 cp -a /tmp/store/. store"""),
