@@ -35,7 +35,7 @@ class StandbySimulationTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void everyProgramServesAgainInTimeAfterEveryFault() {
         assertPass(IntStream.range(0, ALL.size()));
     }
