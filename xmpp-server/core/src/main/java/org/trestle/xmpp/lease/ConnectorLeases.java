@@ -105,15 +105,20 @@ public final class ConnectorLeases {
 
     /** Returns the lease that a session of this JID holds or has held. Without one, it returns the lease of the JID itself. */
     public Lease of(String jid, String session) {
-        String address = addressInPool(jid, session);
-        return address == null ? of(jid) : poolOf(jid).getOrDefault(address, Lease.UNUSED);
+        Map.Entry<String, Lease> inPool = findInPool(jid, session);
+        return inPool == null ? of(jid) : inPool.getValue();
     }
 
     /** Returns the address of the lease that a session holds or has held in the pool at this JID, or null. */
     public @Nullable String addressInPool(String jid, String session) {
+        Map.Entry<String, Lease> inPool = findInPool(jid, session);
+        return inPool == null ? null : inPool.getKey();
+    }
+
+    private Map.@Nullable Entry<String, Lease> findInPool(String jid, String session) {
         for (Map.Entry<String, Lease> each : poolOf(jid).entrySet()) {
             if (each.getValue().isHeldBy(session) || each.getValue().wasHeldBy(session)) {
-                return each.getKey();
+                return each;
             }
         }
         return null;

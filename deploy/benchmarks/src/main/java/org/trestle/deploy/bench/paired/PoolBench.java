@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.ComparisonBenchmark;
 import org.trestle.deploy.bench.Results;
@@ -53,6 +54,7 @@ public final class PoolBench {
 
     private enum Quantity {
         CPU("relative CPU time above that of the idle processes", "µs"),
+        NODE_CPU("relative CPU time of the nodes alone, above that of the idle nodes", "µs"),
         TOTAL_CPU("relative CPU time, including that of the idle processes", "µs"),
         DELAY("relative median delay", "ms"),
         THROUGHPUT("relative throughput of limited programs", "requests/s");
@@ -152,7 +154,10 @@ public final class PoolBench {
     private void measureCost(int round, List<Setup> order, List<PoolCluster> clusters, List<TrafficDriver> drivers)
             throws IOException {
         List<PoolCluster.Traffic> before = PairedBench.inParallel(clusters, PoolCluster::traffic);
-        List<CpuMeter> meters = clusters.stream().map(PoolCluster::newMeter).toList();
+        List<CpuMeter> meters = Stream.concat(
+                        clusters.stream().map(PoolCluster::newMeter),
+                        clusters.stream().map(PoolCluster::newMeterOfNodes))
+                .toList();
         runSlice(drivers, meters, 0);
         long start = System.nanoTime();
         for (int pair = 0; pair < seconds / 2; pair++) {
@@ -161,11 +166,12 @@ public final class PoolBench {
             double[] second = runSlice(drivers, meters, rate);
             List<Double> total = new ArrayList<>();
             List<Double> net = new ArrayList<>();
-            for (int i = 0; i < clusters.size(); i++) {
+            for (int i = 0; i < meters.size(); i++) {
                 total.add((first[i] + second[i]) / 2 / rate);
                 net.add(total.get(i) - idle[i] / rate);
             }
             record(Quantity.CPU, round, order, net);
+            record(Quantity.NODE_CPU, round, order, net.subList(clusters.size(), net.size()));
             record(Quantity.TOTAL_CPU, round, order, total);
         }
         if (System.nanoTime() - start > MAX_SLICE.toNanos() * seconds / 2 * 3) {

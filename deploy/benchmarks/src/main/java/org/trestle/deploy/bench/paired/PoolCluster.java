@@ -116,6 +116,10 @@ final class PoolCluster implements Closeable {
                 .toList();
     }
 
+    CpuMeter newMeterOfNodes() {
+        return new CpuMeter(server.processes());
+    }
+
     CpuMeter newMeter() {
         return new CpuMeter(processes());
     }
