@@ -10,7 +10,7 @@ enum Excuse {
     PLAIN_COMPONENT_ORDER,
     /** A stanza was returned because a plain component stayed away for longer than the server waits. */
     PLAIN_COMPONENT_ABSENT,
-    /** A presence or an IQ response was dropped, because the session for which it was meant has ended. */
+    /** A presence or an IQ response was dropped, because the session for which it was meant, or that of the presence, has ended. */
     ENDED_SESSION_DROP,
     /** A stanza was returned, or the room refused it, because its sender or recipient had lost its session. */
     ENDED_SESSION_BOUNCE,

@@ -232,6 +232,17 @@ final class Guarantee {
                 || (acknowledgement != null && incidents.logsInAfter(stanza.recipient, acknowledgement.micros()));
     }
 
+    /** Returns whether a presence waited for the plain bridge on a node that failed after the sender's session had ended there. */
+    private boolean isPresenceOfEndedSession(Stanza stanza) {
+        return stanza.number.startsWith(Workload.PRESENCE)
+                && stanza.recipient.equals(Workload.PLAIN_BRIDGE)
+                && incidents
+                        .loginsAfter(stanza.sender, stanza.micros())
+                        .anyMatch(login -> incidents
+                                .moves(stanza.sender, stanza.micros(), login.micros())
+                                .anyMatch(move -> incidents.failsAfter(move.to(), login.micros())));
+    }
+
     private @Nullable Excuse forLoss(Stanza stanza) {
         List<Copy> reads = copies.of(stanza.number, Way.READ);
         boolean wasWritten = !copies.of(stanza.number, Way.WRITTEN).isEmpty();
@@ -240,7 +251,7 @@ final class Guarantee {
                         && (reads.stream().allMatch(this::hasFailed) || copies.wasErrorWritten(stanza.number)))) {
             return Excuse.PLAIN_COMPONENT_LOSS;
         }
-        if (stanza.isOnlyForSession() && hasRecipientLoggedInAgain(stanza)) {
+        if ((stanza.isOnlyForSession() && hasRecipientLoggedInAgain(stanza)) || isPresenceOfEndedSession(stanza)) {
             return Excuse.ENDED_SESSION_DROP;
         }
         if (stanza.isOnlyForSession() && stanza.recipient.equals(Workload.PLAIN_BRIDGE) && wasBridgeAbsent(stanza)) {
