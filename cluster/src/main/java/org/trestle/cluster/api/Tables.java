@@ -145,8 +145,8 @@ public interface Tables {
     CompletionStage<Void> barrier();
 
     /**
-     * Completes when every reachable member has applied what this node has applied. The wait is bounded, so that a
-     * member that has just died does not block the caller. Members that keep applying entries late are not awaited.
+     * Completes when every reachable member has applied what the caller can have read here, which in a listener includes the entry
+     * that it reports. The wait is bounded, so that a member that has just died does not block the caller. Members that keep applying entries late are not awaited.
      */
     CompletionStage<Void> awaitAppliedEverywhere();
 

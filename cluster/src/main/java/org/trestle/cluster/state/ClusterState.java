@@ -59,6 +59,7 @@ public final class ClusterState implements StateMachine {
     private final FeatureLevel.Cache levels = new FeatureLevel.Cache();
     private final long heap;
     private volatile long appliedIndex;
+    private volatile long visibleIndex;
 
     public ClusterState() {
         this(Long.MAX_VALUE);
@@ -72,6 +73,7 @@ public final class ClusterState implements StateMachine {
     @Override
     public byte[] apply(long index, byte[] command) {
         synchronized (applying) {
+            visibleIndex = index;
             StateMachineResult reply;
             try {
                 reply = run(index, CommandCodec.decode(command));
@@ -381,6 +383,7 @@ public final class ClusterState implements StateMachine {
     }
 
     private void replace(long index, Snapshot snapshot) {
+        visibleIndex = index;
         TreeSet<NodeId> lost = new TreeSet<>();
         Runnable notifyNodes = nodes.replace(snapshot.nodes(), lost);
         Runnable notifyTables = tables.replace(snapshot.tables());
@@ -427,6 +430,11 @@ public final class ClusterState implements StateMachine {
      */
     public long appliedIndex() {
         return appliedIndex;
+    }
+
+    /** Returns the index of the last entry whose effects a reader or a listener can have seen. It may still be being applied. */
+    long visibleIndex() {
+        return visibleIndex;
     }
 
     /** Returns an immutable view of all tables at one log index. Thread-safe. */

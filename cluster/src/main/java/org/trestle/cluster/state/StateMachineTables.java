@@ -283,12 +283,12 @@ public final class StateMachineTables implements Tables {
 
     @Override
     public CompletionStage<Void> awaitAppliedEverywhere() {
-        return others.awaitAppliedEverywhere(state.appliedIndex());
+        return others.awaitAppliedEverywhere(state.visibleIndex());
     }
 
     @Override
     public CompletionStage<Void> awaitAppliedEverywhere(Predicate<NodeId> evenIfSlow) {
-        return others.awaitAppliedEverywhere(state.appliedIndex(), evenIfSlow);
+        return others.awaitAppliedEverywhere(state.visibleIndex(), evenIfSlow);
     }
 
     @Override

@@ -58,6 +58,22 @@ final class FacadesTest {
     }
 
     @Test
+    void aListenerWaitsForTheEntryThatItReports() {
+        List<Long> awaited = new ArrayList<>();
+        Tables watched = new StateMachineTables(state, () -> log, index -> {
+            awaited.add(index);
+            return new CompletableFuture<>();
+        });
+        watched.watch("users", (before, after) -> {
+            watched.awaitAppliedEverywhere();
+            watched.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS);
+        });
+        now(tables.commit(Change.of().put("users", "a", utf8("1")).build()));
+        long entry = tables.get("users", "a").version();
+        assertEquals(List.of(entry, entry), awaited);
+    }
+
+    @Test
     void aChangeIsAnsweredWithItsOutcome() {
         Tables.Outcome done =
                 now(tables.commit(Change.of().put("users", "a", utf8("1")).build()));
