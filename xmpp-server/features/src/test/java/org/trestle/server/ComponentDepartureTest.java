@@ -83,6 +83,32 @@ final class ComponentDepartureTest extends PictureFixture {
         assertEquals(Set.of(bob.jid), available(bridge).keySet());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDepartureIsNotRepeatedAfterAJoinUnderAnotherNickname(boolean logsInAgain) throws Exception {
+        Jid otherCall = Jid.of("other@cb1.trestle.test/bob");
+        Peer user = cluster.node(1).client("bob", "c");
+        send(user, presence(Presence.Type.AVAILABLE, CALL, "in the call"));
+        send(user, presence(Presence.Type.AVAILABLE, otherCall, "in the call"));
+        if (logsInAgain) {
+            user.closeStream();
+            user = cluster.node(1).client("bob", "c");
+        } else {
+            send(user, Presence.of(Presence.Type.UNAVAILABLE, null, CALL));
+            send(user, Presence.of(Presence.Type.UNAVAILABLE, null, otherCall));
+        }
+        send(user, presence(Presence.Type.AVAILABLE, Jid.of(CALL.bare() + "/robert"), "back"));
+        bridge.breakConnection();
+        bridge = cluster.node(0).component("cb1");
+        pass(3);
+        assertEquals(
+                List.of(otherCall),
+                received(bridge, Presence.Type.UNAVAILABLE).stream()
+                        .map(Presence::to)
+                        .distinct()
+                        .toList());
+    }
+
     @Test
     void aDepartureThatAnotherNodeRepeatsTooEarlyIsNotLost() throws Exception {
         send(alice, JOIN);

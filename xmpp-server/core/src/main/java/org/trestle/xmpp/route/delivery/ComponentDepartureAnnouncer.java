@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.delivery;
 
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
@@ -93,6 +94,12 @@ final class ComponentDepartureAnnouncer {
 
     /** Remembers to whom a session is about to send unavailable presence, in case that is lost or was withheld. */
     void updated(Binding before, Binding after) {
+        Set<Jid> earlier = new HashSet<>(SessionAvailabilityCodec.components(before));
+        for (Jid to : SessionAvailabilityCodec.components(after)) {
+            if (to.local() != null && !earlier.contains(to)) {
+                recent.removeOtherNicknames(BareJid.of(after.account()).withResource(after.resource()), to);
+            }
+        }
         boolean hasWithdrawn =
                 SessionAvailabilityCodec.isAvailable(before) && !SessionAvailabilityCodec.isAvailable(after);
         for (Jid to : hasWithdrawn ? recipientsOf(before) : SessionAvailabilityCodec.components(before)) {

@@ -90,6 +90,19 @@ final class ComponentDepartures {
         }
     }
 
+    /**
+     * Forgets a sender's departures from a room that it has entered again under another nickname. A room service knows an occupant by
+     * the sender's address, so their repetition would remove the new occupant.
+     */
+    void removeOtherNicknames(Jid from, Jid occupant) {
+        synchronized (recent) {
+            recent.getOrDefault(from, Map.of()).keySet().stream()
+                    .filter(to -> !to.equals(occupant) && to.bare().equals(occupant.bare()))
+                    .toList()
+                    .forEach(to -> remove(from, to));
+        }
+    }
+
     /** Returns the recipients from which a session has recently departed. */
     List<Jid> recipientsOf(PresenceSenderIdentity from) {
         synchronized (recent) {
