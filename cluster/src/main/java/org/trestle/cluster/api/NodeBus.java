@@ -169,6 +169,12 @@ public interface NodeBus {
     void receive(BiConsumer<NodeId, ByteBuf> receiver);
 
     /**
+     * Selects the received frames whose processing makes this node send nothing. Their senders need not keep them until any
+     * results are replicated, which saves timers and messages. The predicate must not consume the frame.
+     */
+    default void setTerminalFrames(Predicate<ByteBuf> isTerminal) {}
+
+    /**
      * Sets the only receiver of late frames. A frame is late if this node reads it after its sender was declared lost.
      * Before the receiver is called, the frames that this node sent to the lost node have been passed to the
      * {@link #onReturned} handler.

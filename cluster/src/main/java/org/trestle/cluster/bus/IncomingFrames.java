@@ -21,6 +21,7 @@ import org.trestle.cluster.api.NodeId;
  * <p>Acknowledgements are batched. They are sent every {@link #ACK_INTERVAL}, after a large amount of data, or
  * immediately for an urgent frame. A {@linkplain FrameHeader#PASSED second acknowledgement} tells the sender that the
  * frames have been processed. It is sent once other nodes have acknowledged the frames that this node sent as a result.
+ * A frame that has no such results gets both acknowledgements together, unless an earlier frame still awaits its second.
  */
 final class IncomingFrames {
     static final Duration ACK_INTERVAL = Duration.ofMillis(50);
@@ -41,6 +42,9 @@ final class IncomingFrames {
 
         volatile long accepted;
         volatile long passed;
+        /** The last frame whose second acknowledgement must wait for its results. It is written before {@link #accepted}. */
+        volatile long lastWithResults;
+
         volatile boolean missing;
         /** Whether to send an acknowledgement even if no new frame has been accepted since the last one. */
         volatile boolean ackDue;
@@ -51,6 +55,10 @@ final class IncomingFrames {
         Lane(long sender, long receiver) {
             this.sender = sender;
             this.receiver = receiver;
+        }
+
+        boolean awaitsResults() {
+            return lastWithResults > passed;
         }
     }
 
@@ -87,8 +95,10 @@ final class IncomingFrames {
     /**
      * Passes the frame to {@code handler} if it is next in sequence. Returns false for a duplicate or if an earlier frame
      * is missing.
+     *
+     * @param isTerminal whether processing the frame makes this node send nothing
      */
-    boolean receive(FrameHeader tag, ByteBuf frame, BiConsumer<NodeId, ByteBuf> handler) {
+    boolean receive(FrameHeader tag, ByteBuf frame, boolean isTerminal, BiConsumer<NodeId, ByteBuf> handler) {
         Lane lane = lane(tag);
         if (lane.sender != tag.sender() || lane.receiver != tag.receiver()) {
             return false;
@@ -103,6 +113,9 @@ final class IncomingFrames {
         try {
             if (next) {
                 int length = frame.readableBytes();
+                if (!isTerminal) {
+                    lane.lastWithResults = tag.number();
+                }
                 lane.accepted = tag.number();
                 lane.missing = false;
                 overThreshold = lane.bytes + length >= ACK_THRESHOLD_BYTES;
@@ -120,7 +133,9 @@ final class IncomingFrames {
         if (overThreshold || tag.urgent()) {
             acknowledge();
         }
-        scheduleAck();
+        if (!(next && tag.urgent() && isTerminal)) {
+            scheduleAck();
+        }
         return next;
     }
 
@@ -159,7 +174,7 @@ final class IncomingFrames {
     private void passOn() {
         Map<Lane, Long> accepted = new HashMap<>();
         for (Lane lane : lanes.values()) {
-            if (lane.accepted > lane.passed) {
+            if (lane.awaitsResults()) {
                 accepted.put(lane, lane.accepted);
             }
         }
@@ -213,8 +228,10 @@ final class IncomingFrames {
             lane.ackDue = false;
             lane.lastAcknowledged = accepted;
             new FrameHeader(lane.sender, lane.receiver, entry.getKey(), accepted, missing).write(acks);
-            if (ackDue) {
-                new FrameHeader(lane.sender, lane.receiver, entry.getKey() | FrameHeader.PASSED, lane.passed, false)
+            boolean awaitsResults = lane.awaitsResults();
+            if (ackDue || !awaitsResults) {
+                long passed = awaitsResults ? lane.passed : accepted;
+                new FrameHeader(lane.sender, lane.receiver, entry.getKey() | FrameHeader.PASSED, passed, false)
                         .write(acks);
             }
         }

@@ -90,6 +90,7 @@ public final class PeerTransportNodeBus implements NodeBus {
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> receiver;
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> last;
     private volatile @Nullable Consumer<ReturnedFrame> returnHandler;
+    private volatile Predicate<ByteBuf> isTerminal = frame -> false;
 
     /**
      * Creates a bus with the default memory limit.
@@ -325,6 +326,11 @@ public final class PeerTransportNodeBus implements NodeBus {
     }
 
     @Override
+    public void setTerminalFrames(Predicate<ByteBuf> isTerminal) {
+        this.isTerminal = isTerminal;
+    }
+
+    @Override
     public void receiveLate(BiConsumer<NodeId, ByteBuf> to) {
         last = to;
     }
@@ -390,10 +396,10 @@ public final class PeerTransportNodeBus implements NodeBus {
         if (tag.receiver() != epoch()) {
             stale.increment();
         } else if (members.ended(from, tag.sender())) {
-            if (toLast == null || !incoming(from).receive(tag, frame, toLast)) {
+            if (toLast == null || !incoming(from).receive(tag, frame, false, toLast)) {
                 stale.increment();
             }
-        } else if (incoming(from).receive(tag, frame, to)) {
+        } else if (incoming(from).receive(tag, frame, isTerminal.test(frame), to)) {
             received.increment();
         } else if (tag.number() != FrameHeader.ACK_REQUEST) {
             repeated.increment();

@@ -21,9 +21,13 @@ final class DelegatingBus implements NodeBus {
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> receiver;
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> last;
     private volatile @Nullable Consumer<ReturnedFrame> returnHandler;
+    private volatile Predicate<ByteBuf> isTerminal = frame -> false;
 
     void follow(@Nullable NodeBus bus) {
         current = bus;
+        if (bus != null) {
+            bus.setTerminalFrames(isTerminal);
+        }
         BiConsumer<NodeId, ByteBuf> known = receiver;
         Consumer<ReturnedFrame> back = returnHandler;
         if (bus != null && back != null) {
@@ -182,6 +186,15 @@ final class DelegatingBus implements NodeBus {
         NodeBus bus = current;
         if (bus != null) {
             bus.receive(to);
+        }
+    }
+
+    @Override
+    public void setTerminalFrames(Predicate<ByteBuf> isTerminal) {
+        this.isTerminal = isTerminal;
+        NodeBus bus = current;
+        if (bus != null) {
+            bus.setTerminalFrames(isTerminal);
         }
     }
 

@@ -502,6 +502,37 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void aTerminalFrameGetsBothAcknowledgementsInOneMessage() {
+        b.bus.setTerminalFrames(frame -> true);
+        List<String> done = new ArrayList<>();
+        a.bus.sendUrgently(B, number(0), () -> {});
+        a.bus.onReplicated(B::equals, () -> done.add("replicated"));
+        pass((int) IncomingFrames.ACK_INTERVAL.toMillis() / 2);
+        assertEquals(List.of("replicated"), done);
+        pass(1000);
+        assertEquals(1, b.messagesSent);
+    }
+
+    @Test
+    void aTerminalFrameDoesNotReleaseAnEarlierOneWhoseResultsAreUnacknowledged() {
+        new End(C);
+        network.cut(B, C);
+        b.bus.setTerminalFrames(frame -> frame.getInt(frame.readerIndex()) != 1);
+        b.bus.receive((from, frame) -> {
+            if (frame.readInt() == 1) {
+                b.bus.sendOrQueue(C, number(1));
+            }
+        });
+        for (int i = 0; i < 3; i++) {
+            a.bus.sendOrQueue(B, number(i));
+            pass(1000);
+        }
+        members.ended.add(20L);
+        pass(100);
+        assertEquals(List.of(1, 2), a.acknowledged);
+    }
+
+    @Test
     void aTaskRunsWhenAllFramesAreAcknowledged() {
         List<String> done = new ArrayList<>();
         a.bus.onAcknowledged(() -> done.add("nothing"));

@@ -75,6 +75,7 @@ final class FrameDispatcher {
 
     /** Starts to receive frames from the node bus, including late frames from nodes that have been declared lost. */
     void start(NodeBus bus) {
+        bus.setTerminalFrames(FrameType::hasReplicationRecords);
         bus.receiveLate((node, bytes) -> dispatch(node, bytes, true));
         bus.receive((node, bytes) -> dispatch(node, bytes, false));
     }

@@ -32,6 +32,14 @@ public final class FrameType {
         return of(frame) == REPLICATION;
     }
 
+    /**
+     * Returns whether a frame has replication records, which its receiver only stores. A replication frame without records
+     * makes its sender wait until the receiver has forwarded the stanzas that it has.
+     */
+    public static boolean hasReplicationRecords(ByteBuf frame) {
+        return isReplication(frame) && frame.readableBytes() > 1;
+    }
+
     /** Returns the type of a frame without consuming it, or 0 if the frame is empty. */
     public static int of(ByteBuf frame) {
         return frame.isReadable() ? frame.getByte(frame.readerIndex()) : 0;
